@@ -35,8 +35,34 @@ package final class StableHLOModule {
         var part: Int?
         /// A loop has several results.
         let types: [ArrayType]
+        /// The attributes as values.
+        var meaning = Meaning.none
 
         var type: ArrayType { types[0] }
+    }
+
+    /// What an operation's attributes say, for those who translate a program into another language.
+    package enum Meaning: Hashable {
+        case none
+        case constant(Float)
+        /// Axis i of the operand becomes axis `axes[i]` of the result.
+        case broadcast(axes: [Int])
+        case transpose(order: [Int])
+        case slice(start: [Int], strides: [Int])
+        case concatenate(axis: Int)
+        /// The last axis has the elements at these places.
+        case gather(places: [Int32])
+        case reduce(Value.Reduction, axes: [Int])
+        /// Each list has the axes of both operands.
+        case product(contracting: [[Int]], batching: [[Int]])
+    }
+
+    /// An operation with a single result. An argument has no name.
+    package struct Step {
+        package let result: Value
+        package let name: String
+        package let operands: [Value]
+        package let meaning: Meaning
     }
 
     private var operations: [Operation] = []
@@ -58,9 +84,11 @@ package final class StableHLOModule {
 extension StableHLOModule.Operation {
     fileprivate init(
         _ name: String, _ operands: [StableHLOModule.Value], _ type: ArrayType, _ attributes: String = "",
-        region: String = ""
+        region: String = "", meaning: StableHLOModule.Meaning = .none
     ) {
-        self.init(name: name, operands: operands.map(\.number), attributes: attributes, region: region, types: [type])
+        self.init(
+            name: name, operands: operands.map(\.number), attributes: attributes, region: region, types: [type],
+            meaning: meaning)
     }
 }
 
@@ -136,6 +164,16 @@ extension StableHLOModule {
         return search(results, until: given.contains).inside.filter { operations[$0].name.isEmpty }.map(value)
     }
 
+    /// The operations that a result needs, in order.
+    package func steps(neededFor result: Value) -> [Step] {
+        search([result]) { _ in false }.inside.map { number in
+            let operation = operations[number]
+            return Step(
+                result: value(number), name: operation.name, operands: operation.operands.map(value),
+                meaning: operation.meaning)
+        }
+    }
+
     /// A number that is equal for equal computations within this process.
     package var fingerprint: Int {
         var hasher = Hasher()
@@ -179,7 +217,8 @@ extension StableHLOModule {
             case .int32: "\(Int32(value))"
             case .boolean: "\(value != 0)"
             }
-        return add(Operation("stablehlo.constant", [], type, "value = dense<\(text)> : \(type)"))
+        return add(
+            Operation("stablehlo.constant", [], type, "value = dense<\(text)> : \(type)", meaning: .constant(value)))
     }
 
     private func hexadecimal(_ bits: UInt32, digits: Int) -> String {
@@ -203,10 +242,10 @@ extension StableHLOModule {
 extension StableHLOModule.Value {
     private func make(
         _ name: String, _ operands: [Self], _ type: ArrayType, _ attributes: String = "", region: String = "",
-        dialect: String = "stablehlo"
+        dialect: String = "stablehlo", meaning: StableHLOModule.Meaning = .none
     ) -> Self {
         precondition(operands.allSatisfy { $0.module === module }, "\(name): values of several modules")
-        return module.add(.init("\(dialect).\(name)", operands, type, attributes, region: region))
+        return module.add(.init("\(dialect).\(name)", operands, type, attributes, region: region, meaning: meaning))
     }
 
     private func elementwise(_ name: String, _ other: Self) -> Self {
@@ -287,13 +326,17 @@ extension StableHLOModule.Value {
         precondition(
             axes.count == self.shape.count && zip(axes, self.shape).allSatisfy { $1 == 1 || shape[$0] == $1 },
             "broadcastInDim: \(type) to \(shape) along \(axes)")
-        return make("broadcast_in_dim", [self], ArrayType(shape, type.element), list("broadcast_dimensions", axes))
+        return make(
+            "broadcast_in_dim", [self], ArrayType(shape, type.element), list("broadcast_dimensions", axes),
+            meaning: .broadcast(axes: axes))
     }
 
     /// Axis `order[i]` becomes axis i.
     package func transpose(_ order: [Int]) -> Self {
         precondition(order.sorted() == Array(shape.indices), "transpose: \(type) by \(order)")
-        return make("transpose", [self], ArrayType(order.map { shape[$0] }, type.element), list("permutation", order))
+        return make(
+            "transpose", [self], ArrayType(order.map { shape[$0] }, type.element), list("permutation", order),
+            meaning: .transpose(order: order))
     }
 
     /// A part of one axis.
@@ -307,7 +350,22 @@ extension StableHLOModule.Value {
         return make(
             "slice", [self], ArrayType(result, type.element),
             [list("start_indices", start), list("limit_indices", limit), list("strides", strides)].joined(
-                separator: ", "))
+                separator: ", "), meaning: .slice(start: start, strides: strides))
+    }
+
+    /// The columns of a matrix that are at these places, in this order.
+    package func gather(columns places: [Int32]) -> Self {
+        precondition(
+            shape.count == 2 && places.allSatisfy { (0..<shape[1]).contains(Int($0)) }, "gather: outside of \(type)")
+        let placesType = ArrayType([places.count, 1], .int32)
+        let rows = places.map { "[\($0)]" }.joined(separator: ", ")
+        let constant = module.add(
+            .init("stablehlo.constant", [], placesType, "value = dense<[\(rows)]> : \(placesType)"))
+        let axes = "offset_dims = [0], collapsed_slice_dims = [1], start_index_map = [1], index_vector_dim = 1"
+        return make(
+            "gather", [self, constant], ArrayType([shape[0], places.count], type.element),
+            "dimension_numbers = #stablehlo.gather<\(axes)>, \(list("slice_sizes", [shape[0], 1]))",
+            meaning: .gather(places: places))
     }
 
     /// Puts zeros around the elements, and between them: for each axis before the first, behind the last and between two
@@ -339,7 +397,8 @@ extension StableHLOModule {
         }
         return add(
             Operation(
-                "stablehlo.concatenate", parts, ArrayType(shape, parts[0].type.element), "dimension = \(axis) : i64"))
+                "stablehlo.concatenate", parts, ArrayType(shape, parts[0].type.element), "dimension = \(axis) : i64",
+                meaning: .concatenate(axis: axis)))
     }
 }
 
@@ -445,7 +504,8 @@ extension StableHLOModule.Value {
             "stablehlo.return"(%c) : (\(number)) -> () }
             """
         return make(
-            "reduce", [self, start], ArrayType(result, type.element), list("dimensions", axes), region: region)
+            "reduce", [self, start], ArrayType(result, type.element), list("dimensions", axes), region: region,
+            meaning: .reduce(reduction, axes: axes))
     }
 
     /// Float32 products use all digits. Without this, a GPU drops some.
@@ -477,7 +537,8 @@ extension StableHLOModule.Value {
             """
         return make(
             "dot_general", [self, other], ArrayType(result, element ?? type.element),
-            "dot_dimension_numbers = #stablehlo.dot<\(axes)>, \(precision)")
+            "dot_dimension_numbers = #stablehlo.dot<\(axes)>, \(precision)",
+            meaning: .product(contracting: [contracting.0, contracting.1], batching: [batching.0, batching.1]))
     }
 
     /// Moves a kernel over an image.

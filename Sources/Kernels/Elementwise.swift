@@ -6,6 +6,8 @@ package enum GELU: Sendable, CaseIterable {
     case exact
     /// x σ(1.702 x), σ the logistic function.
     case quick
+    /// x (1 + tanh(u)) / 2 = x σ(2u), with u = √(2/π) (x + 0.044715 x³).
+    case tanh
 }
 
 /// Loops over flat buffers. Every function takes the element count last; buffers may not overlap unless said otherwise.
@@ -163,6 +165,66 @@ package enum Elementwise {
         }
     }
 
+    /// `result = addend + factors x`, with `factors` `[samples, channels]` at every pixel of the others, `[samples, pixels,
+    /// channels]`. `result` may be `addend`.
+    package static func scalePixels(
+        _ x: ActivationPointer, by factors: UnsafePointer<Float>, adding addend: ActivationPointer?,
+        into result: ActivationPointer, samples: Int, pixels: Int, channels: Int
+    ) {
+        func run<Element: VectorElement>(_ type: Element.Type) {
+            let (x, result) = (UnsafePointer(x.elements(type)), result.elements(type))
+            let addend = addend.map { UnsafePointer($0.elements(type)) }
+            ThreadPool.forRanges(samples * pixels, grain: pixelGrain(channels)) { range in
+                for pixel in range {
+                    let row = factors + pixel / pixels * channels
+                    Chunk.forEach(channels) { offset, count in
+                        let place = pixel * channels + offset
+                        var y = Chunk.load(x + place, count) * Chunk.load(row + offset, count)
+                        if let addend { y += Chunk.load(addend + place, count) }
+                        Chunk.store(y, result + place, count)
+                    }
+                }
+            }
+        }
+        let arrays = addend == nil ? 2 : 3
+        kernel(.scalePixels, byteCount: arrays * samples * pixels * channels * x.type.byteCount) { memory in
+            let shape = [samples, pixels, channels]
+            let product =
+                memory.readFloats(x, shape) * memory.read(factors, [samples, channels]).spread(shape, over: [1])
+            memory.write(addend.map { product + memory.readFloats($0, shape) } ?? product, to: result)
+        } computed: {
+            x.type.withElements { run($0) }
+        }
+    }
+
+    /// Writes the sum `[samples, channels]` over the pixels of x y, both `[samples, pixels, channels]`. This is the
+    /// gradient of the factors of ``scalePixels(_:by:adding:into:samples:pixels:channels:)``.
+    package static func sumOfPixelProducts(
+        _ x: ActivationPointer, _ y: ActivationPointer, into result: UnsafeMutablePointer<Float>, samples: Int,
+        pixels: Int, channels: Int
+    ) {
+        func run<Element: VectorElement>(_ type: Element.Type) {
+            let (x, y) = (UnsafePointer(x.elements(type)), UnsafePointer(y.elements(type)))
+            ThreadPool.forEach(samples, serial: samples * pixels * channels < 16_384) { sample in
+                Chunk.forEach(channels) { offset, count in
+                    var total = Lanes.zero
+                    for pixel in sample * pixels..<(sample + 1) * pixels {
+                        let place = pixel * channels + offset
+                        total += Chunk.load(x + place, count) * Chunk.load(y + place, count)
+                    }
+                    Chunk.store(total, result + sample * channels + offset, count)
+                }
+            }
+        }
+        kernel(.sumOfPixelProducts, byteCount: 2 * samples * pixels * channels * x.type.byteCount) { memory in
+            let shape = [samples, pixels, channels]
+            memory.write(
+                (memory.readFloats(x, shape) * memory.readFloats(y, shape)).reduce(.add, over: [1]), to: result)
+        } computed: {
+            x.type.withElements { run($0) }
+        }
+    }
+
     /// Pixels of one piece of work.
     private static func pixelGrain(_ channels: Int) -> Int { max(1, 16_384 / channels) }
 
@@ -212,6 +274,8 @@ package enum Elementwise {
             map(
                 .gelu, x, x, result, count, { value, _ in VectorMath.quickGELU(value) }, { value, _ in value.quickGELU }
             )
+        case .tanh:
+            map(.gelu, x, x, result, count, { value, _ in VectorMath.tanhGELU(value) }, { value, _ in value.tanhGELU })
         }
     }
 
@@ -228,6 +292,10 @@ package enum Elementwise {
             map(
                 .geluBackward, x, gradient, result, count, { $1 * VectorMath.quickGELUDerivative($0) },
                 { $1 * $0.quickGELUDerivative })
+        case .tanh:
+            map(
+                .geluBackward, x, gradient, result, count, { $1 * VectorMath.tanhGELUDerivative($0) },
+                { $1 * $0.tanhGELUDerivative })
         }
     }
 

@@ -8,26 +8,45 @@ package struct LayerNormalization: Sendable {
     package let rows: Int, channels: Int
     /// Added to the variance.
     package let epsilon: Float
+    /// The rows are this many equal runs, each with a gamma and a beta of its own.
+    package let samples: Int
 
-    package init(rows: Int, channels: Int, epsilon: Float) {
-        (self.rows, self.channels, self.epsilon) = (rows, channels, epsilon)
+    package init(rows: Int, channels: Int, epsilon: Float, samples: Int = 1) {
+        (self.rows, self.channels, self.epsilon, self.samples) = (rows, channels, epsilon, samples)
     }
 
-    /// The number of rows in one piece of work. It depends only on the sizes. There are at most 64 pieces, since each
-    /// has its own sums for the gradients of gamma and beta.
-    private var rowsPerPiece: Int { max(1, 16_384 / channels, (rows + 63) / 64) }
+    /// The number of rows in one piece of work. It depends only on the sizes. There are at most 64 pieces, or one for
+    /// each sample, since each has its own sums for the gradients of gamma and beta.
+    private var rowsPerPiece: Int { samples > 1 ? rows / samples : max(1, 16_384 / channels, (rows + 63) / 64) }
     private var pieces: Int { (rows + rowsPerPiece - 1) / rowsPerPiece }
     private func rows(of piece: Int) -> Range<Int> {
         piece * rowsPerPiece..<min(rows, (piece + 1) * rowsPerPiece)
     }
 
-    /// Shapes: `x` and `result` `[rows, channels]` of one type, `gamma` and `beta` `[channels]`.
+    /// Where gamma and beta of a piece begin.
+    private func firstWeight(of piece: Int) -> Int { samples > 1 ? piece * channels : 0 }
+
+    /// Gamma or beta for each row.
+    private func spread(_ weights: UnsafePointer<Float>, _ memory: TracedMemory) -> TracedMemory.Value {
+        guard samples > 1 else { return memory.read(weights, [channels]).broadcastInDim([rows, channels], axes: [1]) }
+        return memory.read(weights, [samples, channels]).spread([samples, rows / samples, channels], over: [1])
+            .reshape([rows, channels])
+    }
+
+    /// The sums over the rows of each sample.
+    private func sums(_ value: TracedMemory.Value) -> TracedMemory.Value {
+        samples > 1
+            ? value.reshape([samples, rows / samples, channels]).reduce(.add, over: [1]) : value.reduce(.add, over: [0])
+    }
+
+    /// Shapes: `x` and `result` `[rows, channels]` of one type, `gamma` and `beta` `[samples, channels]`.
     package func forward(
         _ x: ActivationPointer, gamma: UnsafePointer<Float>, beta: UnsafePointer<Float>, into result: ActivationPointer
     ) {
         func run<Element: VectorElement>(_ type: Element.Type) {
             let (x, result) = (UnsafePointer(x.elements(type)), result.elements(type))
             ThreadPool.forEach(pieces) { piece in
+                let (gamma, beta) = (gamma + firstWeight(of: piece), beta + firstWeight(of: piece))
                 for row in rows(of: piece) {
                     let (source, target) = (x + row * channels, result + row * channels)
                     let (mean, rstd) = measure(source)
@@ -42,8 +61,7 @@ package struct LayerNormalization: Sendable {
         }
         kernel(.layerNormalization, byteCount: 2 * rows * channels * x.type.byteCount, .normalization) { memory in
             let (normalized, _) = memory.readFloats(x, [rows, channels]).normalized(over: [1], epsilon: epsilon)
-            let gamma = memory.read(gamma, [channels]).broadcastInDim([rows, channels], axes: [1])
-            let beta = memory.read(beta, [channels]).broadcastInDim([rows, channels], axes: [1])
+            let (gamma, beta) = (spread(gamma, memory), spread(beta, memory))
             memory.write(normalized * gamma + beta, to: result)
         } computed: {
             x.type.withElements { run($0) }
@@ -62,10 +80,10 @@ package struct LayerNormalization: Sendable {
             memory in
             let (normalized, rstd) = memory.readFloats(x, [rows, channels]).normalized(over: [1], epsilon: epsilon)
             let dy = memory.readFloats(gradient, [rows, channels])
-            let g = dy * memory.read(gamma, [channels]).broadcastInDim([rows, channels], axes: [1])
+            let g = dy * spread(gamma, memory)
             memory.write(g.normalizationGradient(normalized, rstd, over: [1]), to: result)
-            if let gammaGradient { memory.add((dy * normalized).reduce(.add, over: [0]), to: gammaGradient) }
-            if let betaGradient { memory.add(dy.reduce(.add, over: [0]), to: betaGradient) }
+            if let gammaGradient { memory.add(sums(dy * normalized), to: gammaGradient) }
+            if let betaGradient { memory.add(sums(dy), to: betaGradient) }
         } computed: {
             // The sums over the rows of each piece: first of dy xhat, then of dy.
             let sums = ThreadPool.callerScratch(pieces * 2 * channels)
@@ -73,7 +91,7 @@ package struct LayerNormalization: Sendable {
                 let (x, dy) = (UnsafePointer(x.elements(type)), UnsafePointer(gradient.elements(type)))
                 let dx = result.elements(type)
                 ThreadPool.forEach(pieces) { piece in
-                    let sums = sums + piece * 2 * channels
+                    let (sums, gamma) = (sums + piece * 2 * channels, gamma + firstWeight(of: piece))
                     sums.update(repeating: 0, count: 2 * channels)
                     for row in rows(of: piece) {
                         let place = row * channels
@@ -84,8 +102,8 @@ package struct LayerNormalization: Sendable {
             x.type.withElements { run($0) }
             for piece in 0..<pieces {
                 let sums = sums + piece * 2 * channels
-                if let gammaGradient { add(sums, to: gammaGradient) }
-                if let betaGradient { add(sums + channels, to: betaGradient) }
+                if let gammaGradient { add(sums, to: gammaGradient + firstWeight(of: piece)) }
+                if let betaGradient { add(sums + channels, to: betaGradient + firstWeight(of: piece)) }
             }
         }
     }

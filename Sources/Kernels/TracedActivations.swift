@@ -30,6 +30,18 @@ extension TracedMemory.Value {
         let y = (self * 1.702).logistic()
         return y * (self * (1 - y) * 1.702 + 1)
     }
+
+    private var tanhGELUGate: Self {
+        (self * (self * self * VectorMath.tanhGELUFactors.cubic + VectorMath.tanhGELUFactors.linear)).logistic()
+    }
+
+    var tanhGELU: Self { self * tanhGELUGate }
+
+    var tanhGELUDerivative: Self {
+        let (y, (linear, cubic)) = (tanhGELUGate, VectorMath.tanhGELUFactors)
+        let slope = self * self * (3 * cubic) + linear
+        return y * (self * (1 - y) * slope + 1)
+    }
 }
 
 extension TracedMemory.Value {

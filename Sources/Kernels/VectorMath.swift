@@ -174,4 +174,21 @@ package enum VectorMath {
     /// d quickGELU / dx. This is the derivative of silu at 1.702 x.
     @inline(always)
     static func quickGELUDerivative(_ x: Lanes) -> Lanes { siluDerivative(x * 1.702) }
+
+    /// The argument of the logistic function in ``GELU/tanh`` is x (linear + cubic x²).
+    static var tanhGELUFactors: (linear: Float, cubic: Float) { (1.595_769_1, 0.071_354_816) }
+
+    @inline(always)
+    static func tanhGELU(_ x: Lanes) -> Lanes {
+        x / (1 + exp(x * multiplyAdd(x * x, -tanhGELUFactors.cubic, -tanhGELUFactors.linear)))
+    }
+
+    @inline(always)
+    static func tanhGELUDerivative(_ x: Lanes) -> Lanes {
+        // Beyond 10 the derivative is constant, and powers of x could overflow.
+        let low = x.replacing(with: -10, where: x .< -10)
+        let (x, (linear, cubic)) = (low.replacing(with: 10, where: low .> 10), tanhGELUFactors)
+        let s = logistic(x * multiplyAdd(x * x, cubic, linear))
+        return s * (1 + x * (1 - s) * multiplyAdd(x * x, 3 * cubic, linear))
+    }
 }

@@ -20,6 +20,85 @@ package func layerNormalization(_ x: Variable, gamma: Variable, beta: Variable, 
     }
 }
 
+/// norm(x) (1 + scale) + shift, with a layer normalisation that has no weights (Peebles and Xie 2023, adaLN).
+///
+/// Shapes: x and result `[N, ..., C]` of one type, shift and scale `[N, C]`.
+package func modulatedNormalization(_ x: Variable, shift: Variable, scale: Variable, epsilon: Float) -> Variable {
+    let (samples, channels) = (x.shape[0], x.shape.channels)
+    precondition(
+        shift.shape == Shape(samples, channels) && scale.shape == shift.shape,
+        "modulatedNormalization: shift \(shift.shape) and scale \(scale.shape) of \(x.shape)")
+    let kernel = LayerNormalization(
+        rows: x.value.count / channels, channels: channels, epsilon: epsilon, samples: samples)
+    let gamma = add(scale.detached, Variable(Tensor(repeating: 1, scale.shape))).value
+    let y = Tensor(uninitialized: x.shape, x.value.elementType)
+    withExtendedLifetime(gamma) {
+        kernel.forward(x.value.activations, gamma: gamma.pointer, beta: shift.value.pointer, into: y.activations)
+    }
+    return result(of: [x, shift, scale], y) { gradient in
+        let dx = Tensor(uninitialized: x.shape, x.value.elementType)
+        let (dScale, dShift) = (Tensor(repeating: 0, scale.shape), Tensor(repeating: 0, shift.shape))
+        kernel.backward(
+            x.value.activations, gamma: gamma.pointer, gradient: gradient.activations, into: dx.activations,
+            gammaGradient: dScale.pointer, betaGradient: dShift.pointer)
+        x.slot?.add(dx)
+        scale.slot?.add(dScale)
+        shift.slot?.add(dShift)
+    }
+}
+
+/// x + gate change. Shapes: x, change and result `[N, ..., C]` of one type, gate `[N, C]`.
+package func add(_ x: Variable, _ change: Variable, gate: Variable) -> Variable {
+    let (slot, shape, type) = (x.slot, x.shape, x.value.elementType)
+    let (samples, tokens, channels) = (shape[0], shape.countPerSample / shape.channels, shape.channels)
+    precondition(
+        change.shape == shape && gate.shape == Shape(samples, channels),
+        "add: \(change.shape) with the gate \(gate.shape) to \(shape)")
+    func gated(_ values: Tensor, adding addend: Tensor? = nil) -> Tensor {
+        let y = Tensor(uninitialized: shape, type)
+        Elementwise.scalePixels(
+            values.activations, by: gate.value.pointer, adding: addend?.activations, into: y.activations,
+            samples: samples, pixels: tokens, channels: channels)
+        return y
+    }
+    return result(of: [x, change, gate], gated(change.value, adding: x.value)) { gradient in
+        change.slot?.add(gated(gradient))
+        if let gateSlot = gate.slot {
+            let sums = Tensor(uninitialized: gate.shape)
+            Elementwise.sumOfPixelProducts(
+                gradient.activations, change.value.activations, into: sums.pointer, samples: samples, pixels: tokens,
+                channels: channels)
+            gateSlot.add(sums)
+        }
+        slot?.add(gradient)
+    }
+}
+
+/// Chosen elements of each sample, in any order and any number of times.
+package struct Selection: Sendable {
+    private let forward: Gather, backward: Gather
+
+    /// Element i of the result is element `places[i]` of a sample with `count` elements. Nil makes a 0.
+    package init(_ places: [Int?], of count: Int) {
+        forward = Gather(places.map { $0.map { [$0] } ?? [] }, of: count)
+        var readers = [[Int]](repeating: [], count: count)
+        for case (let reader, let place?) in places.enumerated() { readers[place].append(reader) }
+        backward = Gather(readers, of: places.count)
+    }
+
+    /// Shapes: x `[N, ...]`, result `[N, places]`, of one type.
+    package func callAsFunction(_ x: Variable) -> Variable {
+        let (slot, shape) = (x.slot, x.shape)
+        precondition(shape.countPerSample == forward.sourceCount, "Selection of \(forward.sourceCount): \(shape)")
+        func gathered(_ kernel: Gather, _ source: Tensor) -> Tensor {
+            let y = Tensor(uninitialized: Shape(shape[0], kernel.count), source.elementType)
+            kernel(source.activations, into: y.activations, samples: shape[0])
+            return y
+        }
+        return result(ofSlots: [slot], gathered(forward, x.value)) { slot?.add(gathered(backward, $0).reshaped(shape)) }
+    }
+}
+
 /// GELU, element by element, in the type of x.
 package func gelu(_ x: Variable, _ form: GELU) -> Variable {
     let y = Tensor(uninitialized: x.shape, x.value.elementType)

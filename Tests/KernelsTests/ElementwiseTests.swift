@@ -45,7 +45,7 @@ private let counts = [1, 3, 7, 16, 17, 64, 65, 16_401]
         #expect(slope[1...2].allSatisfy { abs($0) < 1e-35 } && slope[3...] == [0.5, 1, 1, 1])
     }
 
-    @Test("Both forms of GELU and their gradients equal the definition", arguments: counts, GELU.allCases)
+    @Test("All forms of GELU and their gradients equal the definition", arguments: counts, GELU.allCases)
     func gelu(count: Int, form: GELU) {
         for type in ElementType.allCases {
             let (x, gradient) = (

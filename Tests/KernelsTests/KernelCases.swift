@@ -50,6 +50,12 @@ private func elementwiseCases(_ type: ElementType) -> [KernelCase] {
         writing(300, type) { Elementwise.gatedGELUBackward(a, gradient: half, into: $0, rows: 10, channels: 15) },
         writing(300, type) { Elementwise.addToPixels(a, shift, into: $0, samples: 2, pixels: 10, channels: 15) },
         writing(30) { Elementwise.sumOverPixels(a, into: $0.floats, samples: 2, pixels: 10, channels: 15) },
+        writing(300, type) {
+            Elementwise.scalePixels(a, by: shift, adding: b, into: $0, samples: 2, pixels: 10, channels: 15)
+        },
+        writing(30) { Elementwise.sumOfPixelProducts(a, b, into: $0.floats, samples: 2, pixels: 10, channels: 15) },
+        writing(8, type) { Gather([[149], [], [3, 0, 3], [7]], of: 150)(a, into: $0, samples: 2) },
+        writing(6, type) { Gather([[5], [2], [5]], of: 150)(a, into: $0, samples: 2) },
     ]
 }
 
@@ -118,23 +124,26 @@ private func resamplingCases(_ type: ElementType) -> [KernelCase] {
 
 private func normalizationCases(_ type: ElementType) -> [KernelCase] {
     var new = RandomArrays()
-    let layer = LayerNormalization(rows: 24, channels: 8, epsilon: 1e-5)
-    let (x, dy, dx, gamma, beta) = (new(192, type), new(192, type), new(192, type), new(8), new(8))
-    let (dGamma, dBeta) = (new(8), new(8))
+    let layer = [1, 3].flatMap { samples in
+        let layer = LayerNormalization(rows: 24, channels: 8, epsilon: 1e-5, samples: samples)
+        let (x, dy, dx, count) = (new(192, type), new(192, type), new(192, type), 8 * samples)
+        let (gamma, beta, dGamma, dBeta) = (new(count), new(count), new(count), new(count))
+        return [
+            writing(192, type) { layer.forward(x, gamma: gamma.floats, beta: beta.floats, into: $0) },
+            KernelCase([(dx, 192), (dGamma, count), (dBeta, count)]) {
+                layer.backward(
+                    x, gamma: gamma.floats, gradient: dy, into: dx, gammaGradient: dGamma.floats,
+                    betaGradient: dBeta.floats)
+            },
+        ]
+    }
     let group = [(true, false), (false, true), (true, true)].flatMap { activates, isModulated in
         KernelCase.normalization(
             GroupNormalization(samples: 2, pixels: 12, channels: 8, groups: 2, epsilon: 1e-5, activates: activates),
             type, isModulated: isModulated, isWhole: true
         ) { new($0, $1) }
     }
-    return group + [
-        writing(192, type) { layer.forward(x, gamma: gamma.floats, beta: beta.floats, into: $0) },
-        KernelCase([(dx, 192), (dGamma, 8), (dBeta, 8)]) {
-            layer.backward(
-                x, gamma: gamma.floats, gradient: dy, into: dx, gammaGradient: dGamma.floats,
-                betaGradient: dBeta.floats)
-        },
-    ]
+    return group + layer
 }
 
 /// They have no results to compare with a program.

@@ -37,6 +37,10 @@ func plainGELU(_ form: GELU, _ x: Double) -> (value: Double, derivative: Double)
     case .quick:
         let silu = plainSilu(1.702 * x)
         return (silu.value / 1.702, silu.derivative)
+    case .tanh:
+        let factor = (2 / Double.pi).squareRoot()
+        let t = tanh(factor * (x + 0.044715 * x * x * x))
+        return (x * (1 + t) / 2, (1 + t) / 2 + x * (1 - t * t) / 2 * factor * (1 + 3 * 0.044715 * x * x))
     }
 }
 

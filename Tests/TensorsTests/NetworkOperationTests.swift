@@ -229,6 +229,17 @@ import Testing
         ) { x, w in layerNormalization(x[0], gamma: w[0], beta: w[1], epsilon: 1e-5) }
     }
 
+    @Test("The gradients of a transformer's modulation, gate and patches equal their slopes", arguments: [1, 2])
+    func modulationGradients(samples: Int) throws {
+        let (x, change) = (normal(Shape(samples, 3, 8), sample: 1), normal(Shape(samples, 3, 8), sample: 2))
+        let (a, b) = (normal(Shape(samples, 8), sample: 3), normal(Shape(samples, 8), sample: 4))
+        try expectGradients(inputs: [x, a, b]) { x, _ in
+            modulatedNormalization(x[0], shift: x[1], scale: x[2], epsilon: 1e-6)
+        }
+        try expectGradients(inputs: [x, change, a]) { x, _ in add(x[0], x[1], gate: x[2]) }
+        try expectGradients(inputs: [x]) { x, _ in Selection([23, nil, 4, 4, 0], of: 24)(x[0]) }
+    }
+
     @Test("The gradients of a linear layer over tokens equal its slope, with and without bias")
     func tokenLinearGradients() throws {
         let (x, weight) = (normal(Shape(2, 3, 5), sample: 1), normal(Shape(7, 5), sample: 2))
