@@ -1,4 +1,5 @@
 package import DMDTensors
+import Glibc
 
 /// Draws with a distilled student: one call of the network at each of its noise levels. Before each further call, the
 /// last images get new noise of the next level.
@@ -135,6 +136,52 @@ package struct HeunSampler: TeacherSampler {
             }
         }
         return x.value
+    }
+}
+
+/// Heun's method on the path cos θ x0 + sin θ d eps, with even steps in θ = atan(s / d) and d = sigmaData (Lu and Song 2025,
+/// TrigFlow).
+///
+/// Normal data with the deviation d do not move along this path, so few steps suffice for data that are nearly such. In sigma
+/// their path is curved, and ``HeunSampler`` with 18 steps makes them 5% too wide.
+///
+/// Formula, for y = x cos θ: dy/dθ = (y cos θ - D) / sin θ.
+package struct TrigFlowSampler: TeacherSampler {
+    private let steps: Int
+    private let guidance: Float
+
+    /// The arguments are those of ``HeunSampler``.
+    package init(steps: Int, guidance: Float = 1) {
+        precondition(steps >= 2, "TrigFlowSampler: \(steps) steps")
+        (self.steps, self.guidance) = (steps, guidance)
+    }
+
+    package var networkCalls: Int { HeunSampler(steps: steps, guidance: guidance).networkCalls }
+
+    package func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
+        atStop: (Tensor) -> Void
+    ) -> Tensor {
+        let deviation = Double(denoiser.preconditioning.sigmaData)
+        func each(_ value: Double) -> [Float] { [Float](repeating: Float(value), count: noise.shape[0]) }
+        func angle(_ sigma: Float) -> Double { atan(Double(sigma) / deviation) }
+        func slope(_ y: Variable, _ sigma: Float) -> Variable {
+            let (x, angle) = (scale(y, bySample: each(1 / cos(angle(sigma)))), angle(sigma))
+            let denoised = denoiser.guided(
+                x, sigma: each(Double(sigma)), condition: condition, scale: guidance, .frozen(weights))
+            return blend(y, each(1 / tan(angle)), denoised, each(-1 / sin(angle)))
+        }
+        let top = denoiser.schedule.samplingSigmas(steps)[0]
+        let levels = (1..<steps).map { Float(deviation * tan(angle(top) * Double($0) / Double(steps))) }
+        let sigmas = Set([top] + levels + stops).sorted(by: >)
+        var y = scale(Variable(noise), bySample: each(deviation))
+        for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
+            if stops.contains(sigma) { atStop(scale(y, bySample: each(1 / cos(angle(sigma)))).value) }
+            let (step, first) = (angle(next) - angle(sigma), slope(y, sigma))
+            let euler = blend(y, each(1), first, each(step))
+            y = next > 0 ? blend(y, each(1), add(first, slope(euler, next)), each(step / 2)) : euler
+        }
+        return y.value
     }
 }
 

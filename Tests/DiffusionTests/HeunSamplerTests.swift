@@ -28,6 +28,22 @@ import Testing
         #expect(abs((x[4] - x[0]) / 4 - (x[3] - x[1]) / 2) < 1e-4, "affine, to float rounding")
     }
 
+    @Test("Along the angle, few steps sample a Gaussian, and stop where they are asked to")
+    func trigFlow() {
+        let (sampler, backbone) = (TrigFlowSampler(steps: 8), GaussianBackbone(mean: 0.4, variance: 0.2))
+        var states: [[Float]] = []
+        let x = sampler.sample(
+            backbone.denoiser, NetworkWeights(backbone.layout), noise: Tensor(Self.noise, Shape(5, 1, 1, 1)),
+            condition: Condition(labels: [0, 1, 2, 3, 4]), stops: [0.7]
+        ) { states.append($0.elements) }.elements
+        #expect(backbone.calls.withLock { $0 } == sampler.networkCalls + 2 && states.count == 1)
+        // The last step is Euler's, and leaves an error of half a percent. Heun's method in sigma has 40% with 8 steps.
+        for (index, noise) in Self.noise.enumerated() {
+            #expect(abs(Double(x[index]) - backbone.flow(noise: Double(noise))) < 0.01)
+            #expect(abs(states[0][index] - (0.4 + noise * (0.2 + 0.49 as Float).squareRoot())) < 0.01)
+        }
+    }
+
     @Test("The error falls with the square of the number of steps")
     func secondOrder() {
         let (coarse, fine) = (largestError(steps: 32), largestError(steps: 64))
