@@ -20,6 +20,7 @@ package enum Report {
             \(header(contents))
             \(contents.result.map(results))
             \(section("Samples", contents.grids, list: "grids", grid))
+            \(section("Showers", contents.distributions, list: "curves") { DistributionPlot($0).markup })
             \(plots("Distributions", contents, .data))
             \(plots("Training", contents, .training))
             \(contents.stages.isEmpty ? nil : time(contents.stages))

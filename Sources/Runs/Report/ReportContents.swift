@@ -46,6 +46,23 @@ package struct ReportContents: Sendable {
         }
     }
 
+    /// Histograms of the data and of generators, with the same bins and numbers of examples.
+    package struct Distribution: Sendable {
+        let title: String
+        let edges: [Double]
+        let isLogarithmic: Bool
+        let reference: [Int]
+        let others: [(name: String, counts: [Int], separation: Double)]
+
+        package init(
+            title: String, edges: [Double], isLogarithmic: Bool, reference: [Int],
+            others: [(name: String, counts: [Int], separation: Double)]
+        ) {
+            (self.title, self.edges, self.isLogarithmic) = (title, edges, isLogarithmic)
+            (self.reference, self.others) = (reference, others)
+        }
+    }
+
     package struct Grid: Sendable {
         package var caption: String
         /// The bytes of its PNG file.
@@ -79,6 +96,7 @@ package struct ReportContents: Sendable {
     package var result: EvaluationSummary?
     package var stages: [Stage]
     package var curves: [Curve]
+    package var distributions: [Distribution] = []
     package var grids: [Grid]
     package var configuration: String
     package var facts: [Fact]

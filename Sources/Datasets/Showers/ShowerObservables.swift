@@ -1,0 +1,96 @@
+import Glibc
+
+/// What a shower leaves in a layer. Lengths are in millimetres.
+package struct LayerMoments: Sendable {
+    /// The mean of the cells' places, weighted by their energies, and the root of the variance. Both are 0 in an empty layer.
+    package struct Spread: Sendable {
+        package fileprivate(set) var centre = 0.0
+        fileprivate var meanSquare = 0.0
+
+        package var width: Double { max(0, meanSquare - centre * centre).squareRoot() }
+
+        fileprivate mutating func add(_ place: Double, share: Double) {
+            centre += share * place
+            meanSquare += share * place * place
+        }
+    }
+
+    package fileprivate(set) var energy = 0.0
+    package fileprivate(set) var eta = Spread(), phi = Spread(), radius = Spread()
+    /// The share of the cells that are empty.
+    package fileprivate(set) var sparsity = 1.0
+}
+
+/// Shower-shape observables: the CaloChallenge's high-level features, in its units. Energies enter as log10(E + 1e-8), lengths
+/// in decimetres.
+package struct ShowerObservables: Sendable {
+    /// Those of ``values(cells:incidentEnergy:)``.
+    package let names: [String]
+    private let layers: [LayerCells]
+
+    /// A layer, and the places of its cells around the particle's path, in millimetres.
+    private struct LayerCells {
+        let cells: Range<Int>
+        let places: [(eta: Double, phi: Double, radius: Double)]
+        /// Eta and phi mean nothing in a layer that is not divided by angle.
+        let hasAngles: Bool
+    }
+
+    package init(_ calorimeter: Calorimeter) {
+        var first = 0
+        layers = calorimeter.layers.map { layer in
+            defer { first += layer.cellCount }
+            let radii = zip(layer.radii, layer.radii.dropFirst()).map { ($0 + $1) / 2 }
+            let places = (0..<layer.angles).flatMap { angle in
+                let direction = (Double(angle) + 0.5) * 2 * .pi / Double(layer.angles) - .pi
+                return radii.map { (eta: $0 * cos(direction), phi: $0 * sin(direction), radius: $0) }
+            }
+            return LayerCells(cells: first..<first + layer.cellCount, places: places, hasAngles: layer.angles > 1)
+        }
+        let divided = calorimeter.layers.filter { $0.angles > 1 }
+        names =
+            ["visible share of the energy"] + calorimeter.layers.map { "log10 of the energy in layer \($0.number)" }
+            + ["centre in eta", "centre in phi", "width in eta", "width in phi"].flatMap { name in
+                divided.map { "\(name), layer \($0.number)" }
+            }
+    }
+
+    package func moments(cells: ArraySlice<Float>) -> [LayerMoments] {
+        layers.map { layer in
+            let own = cells[cells.startIndex + layer.cells.lowerBound..<cells.startIndex + layer.cells.upperBound]
+            var (moments, hits) = (LayerMoments(), 0)
+            moments.energy = own.reduce(0) { $0 + Double($1) }
+            for (cell, place) in zip(own, layer.places) where cell != 0 {
+                let share = Double(cell) / moments.energy
+                moments.eta.add(place.eta, share: share)
+                moments.phi.add(place.phi, share: share)
+                moments.radius.add(place.radius, share: share)
+                hits += 1
+            }
+            moments.sparsity = 1 - Double(hits) / Double(own.count)
+            return moments
+        }
+    }
+
+    /// The energy that the detector sees, divided by that of the particle; the energy of each layer; centres and widths.
+    package func values(cells: ArraySlice<Float>, incidentEnergy: Float) -> [Float] {
+        let moments = moments(cells: cells)
+        return ([Self.total(moments) / Double(incidentEnergy)] + energiesAndLengths(moments)).map { Float($0) }
+    }
+
+    /// What the challenge's classifier of features, its FPD and its KPD read.
+    package func challengeFeatures(_ moments: [LayerMoments], incidentEnergy: Float) -> [Float] {
+        let radial = moments.map { $0.radius.centre / 100 } + moments.map { $0.radius.width / 100 }
+        let first = [log10(Double(incidentEnergy))] + energiesAndLengths(moments) + [log10(Self.total(moments) + 1e-8)]
+        return (first + moments.map(\.sparsity) + radial).map { Float($0) }
+    }
+
+    private static func total(_ moments: [LayerMoments]) -> Double { moments.reduce(0) { $0 + $1.energy } }
+
+    private func energiesAndLengths(_ moments: [LayerMoments]) -> [Double] {
+        let divided = zip(moments, layers).filter(\.1.hasAngles).map(\.0)
+        let lengths: [KeyPath<LayerMoments, Double>] = [\.eta.centre, \.phi.centre, \.eta.width, \.phi.width]
+        return moments.map { log10($0.energy + 1e-8) }
+            + lengths.flatMap { length in divided.map { $0[keyPath: length] / 100 } }
+    }
+}
