@@ -112,7 +112,7 @@ let package = Package(
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
         // Level 4
         module(
-            "Models", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
+            "Models", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
         // Level 5: what other packages use
         module("Library", ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
@@ -145,8 +145,8 @@ let package = Package(
         .target(
             name: "DMDTrainingTestSupport",
             dependencies: [
-                "DMDTraining", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDKernels", "DMDRuns", "DMDFiles",
-                "DMDCoordination", "DMDCommunication", logging,
+                "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDKernels", "DMDRuns",
+                "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
             ], path: "Tests/TrainingTestSupport", swiftSettings: settings),
         tests("Kernels", ["DMDKernels", "DMDDevices"]),
         tests("Devices", ["DMDDevices", "DMDTestSupport"]),

@@ -16,6 +16,8 @@ public struct Network: Sendable, Equatable {
         public static let ncsnpp = Kind(backbone: .ncsnpp)
         /// Linear layers, for points and tiny images.
         public static let mlp = Kind(backbone: .mlp)
+        /// The diffusion transformer of Peebles and Xie 2023. It has `blocks` blocks, and a single channel multiplier, 1.
+        public static let dit = Kind(backbone: .dit)
     }
 
     /// The meaning of a network's output.

@@ -1,4 +1,4 @@
-import DMDDiffusion
+package import DMDDiffusion
 import DMDFiles
 package import DMDModels
 package import DMDTensors
@@ -91,15 +91,7 @@ public struct Student: Sendable {
         guard let transform else {
             throw .argument("this student makes images; ask for images(labels:) or images(captions:)")
         }
-        guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == transform.conditionCount }) else {
-            throw .argument("conditions: this student needs \(transform.conditionCount) numbers for each example")
-        }
-        let known = conditions.map(transform.encoded(conditions:))
-        guard known.allSatisfy({ $0.allSatisfy(\.isFinite) }) else {
-            throw .argument("conditions: each number must be finite, and above 0 if those of the data are")
-        }
-        let condition = Condition(labels: known.map { _ in nil }, numbers: known)
-        let values = try images(of: condition, seed: seed, progress: progress).values
+        let values = try images(of: transform.condition(conditions), seed: seed, progress: progress).values
         let sigmaData = Float(network.configuration.sigmaData)
         return conditions.enumerated().map { index, row in
             transform.decoded(
@@ -144,7 +136,7 @@ public struct Student: Sendable {
         }
         guard let graph else {
             throw .argument(
-                "only students of arrays with network.type mlp can be written as C or ONNX models; write others as .safetensors"
+                "only students of arrays with network.type mlp or dit can be written as C or ONNX models; write others as .safetensors"
             )
         }
         return graph
@@ -174,6 +166,20 @@ public struct Student: Sendable {
             try SafetensorsFile.replace(
                 path, by: weights.named, metadata: description.metadata.merging(["format": "pt"]) { $1 })
         }
+    }
+}
+
+extension ArrayTransform {
+    /// What a network reads of conditions in the units of the data. Throws: if there are none, or if they do not fit.
+    package func condition(_ conditions: [[Float]]) throws(DMDError) -> Condition {
+        guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == conditionCount }) else {
+            throw .argument("conditions: this student needs \(conditionCount) numbers for each example")
+        }
+        let known = conditions.map(encoded(conditions:))
+        guard known.allSatisfy({ $0.allSatisfy(\.isFinite) }) else {
+            throw .argument("conditions: each number must be finite, and above 0 if those of the data are")
+        }
+        return Condition(labels: known.map { _ in nil }, numbers: known)
     }
 }
 

@@ -80,6 +80,15 @@ func positionalWaves(
     return noiseWaves(of: numbers, waves: half, order: order) { Double($0) * frequencies[$1] }
 }
 
+/// Cosines and sines of EDM's c_noise times frequencies from 1 to 16, evenly spaced in their logarithm, `[N, C]`.
+///
+/// c_noise spans 2.6 over all noise levels. So the slowest wave makes less than half a turn, and the fastest six turns.
+func slowWaves(_ conditioning: [Float], channels: Int) -> Tensor {
+    let half = channels / 2
+    let frequencies = (0..<half).map { pow(16, Double($0) / Double(half - 1)) }
+    return noiseWaves(of: conditioning, waves: half, order: .cosineFirst) { Double($0) * frequencies[$1] }
+}
+
 /// Cosines and sines of an angle for each sample and wave, `[samples, 2 waves]`. If a sample has the noise level of the
 /// one before, as in a student's calls, its row is copied.
 func noiseWaves(

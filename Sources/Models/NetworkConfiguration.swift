@@ -14,8 +14,8 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// 1 for greyscale, 3 for RGB. File key: `data.imageChannels`.
     package var imageChannels: Int
 
-    /// The sizes of an array that a U-Net reads: height and width, or channels, height and width. Empty for pictures,
-    /// and for other networks. With such sizes, an image is a single pixel that holds the whole array.
+    /// The sizes of an array that a U-Net or a transformer reads. Empty for pictures, and for an `mlp`. With such sizes, an
+    /// image is a single pixel that holds the whole array, after any numbers that a transform adds.
     package var arraySizes: [Int] = []
 
     /// The periodic axis of the arrays, such as an angle; 0: none. The first axis of an example is 1. File key:
@@ -46,11 +46,20 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// Width of the noise and label embedding, in multiples of `channels`.
     package var channelMultiplierEmbedding: Int
 
-    /// Residual blocks per level in the encoder; the decoder has one more.
+    /// Residual blocks per level in the encoder; the decoder has one more. All blocks of a transformer.
     package var blocks: Int
 
     /// Resolutions whose blocks end with self-attention: 64 channels per head in ADM, one head in the others.
     package var attentionResolutions: [Int]
+
+    /// The size of a transformer's patch along each axis: height and width of pictures, all axes of arrays. Empty: the
+    /// network chooses.
+    package var patch: [Int] {
+        get { chosenPatch ?? [] }
+        set { chosenPatch = newValue.isEmpty ? nil : newValue }
+    }
+    /// Nil is left out of the JSON, so other networks keep their descriptions.
+    private var chosenPatch: [Int]?
 
     /// Standard deviation of the images, in units of pixel value in -1...1 (Karras et al. 2022, table 1: 0.5).
     package var sigmaData: Double

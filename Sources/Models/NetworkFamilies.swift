@@ -12,6 +12,8 @@ extension NetworkConfiguration.NetworkType {
     package static let ncsnpp = Self(family: SongFamily(name: "ncsnpp", variant: .ncsnpp))
     /// Residual blocks of linear layers, for points and tiny images.
     package static let mlp = Self(family: MLPFamily())
+    /// The diffusion transformer of Peebles and Xie 2023, for pictures and arrays with any number of axes.
+    package static let dit = Self(family: DiTFamily())
 
     /// The U-Net of a Stable Diffusion folder. It can be built once the folder is read.
     package static let stableDiffusion = Self(family: StableDiffusionFamily())
@@ -19,7 +21,7 @@ extension NetworkConfiguration.NetworkType {
     /// diffusers' `UNet2DModel`. It can be built once its folder is read.
     package static let unet2D = Self(family: UNet2DFamily())
 
-    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, stableDiffusion, unet2D])
+    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, stableDiffusion, unet2D])
 
     /// Makes a family known to configurations.
     ///
@@ -63,8 +65,14 @@ extension NetworkConfiguration {
     /// The faults that the kind of network finds. Only a configuration without faults can be built.
     package var faults: [NetworkFault] {
         if !sizeFaults.isEmpty { return sizeFaults }
-        return arraySizes.isEmpty ? backbone.family.faults(in: self) : arrayFaults
+        if !patch.isEmpty, backbone != .dit {
+            return [NetworkFault("network.patch", "is for network.type dit; leave it out")]
+        }
+        return seesArraysAsImages ? arrayFaults : backbone.family.faults(in: self)
     }
+
+    /// True if a U-Net reads arrays.
+    package var seesArraysAsImages: Bool { !arraySizes.isEmpty && !backbone.family.readsArrays }
 
     /// Sizes whose products could overflow. An array is an image of one pixel, with a channel for each of its values.
     private var sizeFaults: [NetworkFault] {
@@ -76,6 +84,7 @@ extension NetworkConfiguration {
             ("network.channelMultipliers", channelMultipliers, 1 << 10),
             ("network.channelMultiplierEmbedding", [channelMultiplierEmbedding], 1 << 10),
             ("network.blocks", [blocks], 1 << 10), ("network.attentionResolutions", attentionResolutions, 1 << 16),
+            ("network.patch", patch, 1 << 24),
         ]
         return sizes.compactMap { key, values, most in
             values.first { !(1...most).contains($0) }.map { NetworkFault(key, "\($0) is outside 1 to \(most)") }
@@ -84,6 +93,6 @@ extension NetworkConfiguration {
 
     /// Builds the configured network, without weights.
     package func makeBackbone() -> any Backbone {
-        arraySizes.isEmpty ? backbone.family.makeBackbone(self) : ArrayUNet(self)
+        seesArraysAsImages ? ArrayUNet(self) : backbone.family.makeBackbone(self)
     }
 }

@@ -12,6 +12,9 @@ package protocol NetworkFamily: Sendable {
     /// True if the network reads texts that pretrained encoders have encoded.
     var readsEncodedTexts: Bool { get }
 
+    /// True if the network reads ``NetworkConfiguration/arraySizes`` itself. Others get an array as an image.
+    var readsArrays: Bool { get }
+
     /// Finds the faults of a configuration of this kind, the most important first. Only a configuration without faults
     /// is built.
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault]
@@ -23,6 +26,7 @@ package protocol NetworkFamily: Sendable {
 extension NetworkFamily {
     package var isReadFromFolder: Bool { false }
     package var readsEncodedTexts: Bool { false }
+    package var readsArrays: Bool { false }
 }
 
 /// A value that a kind of network cannot have.

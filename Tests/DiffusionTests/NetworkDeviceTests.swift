@@ -25,11 +25,15 @@ struct NetworkDeviceTests {
         return [("images", y.value), ("input", input.slot?.gradient ?? seed), ("weights", gradient)]
     }
 
-    @Test("Images and gradients agree with those of our kernels, also in later steps with other weights")
-    func network() throws {
-        // It has all kinds of layers, and weights that are not trained.
-        let denoiser = Denoiser(
-            SongUNet(NetworkConfiguration(), .ncsnpp), sigmaData: 0.5, imageShape: (height: 8, width: 8, channels: 1))
+    @Test(
+        "Images and gradients agree with those of our kernels, also in later steps with other weights",
+        // The U-Net has all kinds of layers, and weights that are not trained.
+        arguments: [
+            NetworkConfiguration(backbone: .ncsnpp),
+            NetworkConfiguration(backbone: .dit, channels: 32, channelMultipliers: [1], attentionResolutions: []),
+        ])
+    func network(_ configuration: NetworkConfiguration) throws {
+        let denoiser = Denoiser(configuration)
         let weights = NetworkWeights(denoiser.layout, seed: 1)
         weights.update { values in
             for index in values.buffer.indices { values.buffer[index] += Float(index % 13 - 6) * 0.003 }

@@ -22,24 +22,29 @@ import Testing
 
     /// A student of showers. Its weights are random, so every layer has an effect.
     private static func student(
-        _ kind: ArrayTransform.Kind, sigmas: [Double], conditionCount: Int = 1
+        _ kind: ArrayTransform.Kind, sigmas: [Double], conditionCount: Int = 1, isTransformer: Bool = false
     ) throws -> Parts {
         let energies = (0..<40).map { pow(10, Float($0 % 4 + 1)) }
         let showers = energies.enumerated().map { index, energy in
             (0..<24).map { Float((index * $0) % 7) / 100 * energy }
         }
         let transform = try ArrayTransform(
-            kind, sizes: [4, 6], parts: [12, 12], conditionWidths: [conditionCount], examples: showers,
+            kind, sizes: [4, 6], parts: kind == .quantiles ? [16, 8] : [12, 12], rings: [4, 2],
+            conditionWidths: [conditionCount], examples: showers,
             conditions: energies.map { [Float](repeating: $0, count: conditionCount) })
         var network = NetworkConfiguration()
         (network.backbone, network.resolution, network.imageChannels) = (.mlp, 1, transform.width)
         (network.classes, network.conditional, network.numberCount) = (1, false, conditionCount)
         (network.channels, network.channelMultipliers, network.blocks) = (24, [1], 1)
         network.attentionResolutions = []
+        if isTransformer {
+            (network.backbone, network.channels, network.arraySizes, network.patch) = (.dit, 64, [4, 6], [1, 2])
+            (network.periodicAxis, network.prediction, network.noiseSchedule) = (2, .flow, .flow)
+        }
         let weights = NetworkWeights(Denoiser(network).layout, seed: 1)
         for (index, weight) in weights.named.enumerated() {
             RandomStream(seed: 1, purpose: .initialWeights).normal(into: weight.value.buffer, step: 0, sample: index)
-            for place in weight.value.buffer.indices { weight.value.buffer[place] *= 0.2 }
+            for place in weight.value.buffer.indices { weight.value.buffer[place] *= isTransformer ? 0.07 : 0.2 }
         }
         return Parts(
             description: NetworkDescription(network, studentSigmas: sigmas, transform: transform), weights: weights,
@@ -73,10 +78,14 @@ import Testing
     @Test("The C files compile without warnings into one library, which makes the student's examples")
     func cFile() throws {
         let folder = try TemporaryFolder()
-        let students = try (ArrayTransform.Kind.allCases.map { ($0.rawValue, $0, 1) } + [("free", .linear, 0)]).map {
+        let others: [(String, ArrayTransform.Kind, Int)] = [
+            ("free", .linear, 0), ("dit", .linear, 2), ("dit_free", .linear, 0), ("dit_quantiles", .quantiles, 1),
+        ]
+        let students = try (ArrayTransform.Kind.allCases.map { ($0.rawValue, $0, 1) } + others).map {
             name, kind, conditionCount in
             let parts = try Self.student(
-                kind, sigmas: kind == .log ? [2.5] : [2.5, 0.5], conditionCount: conditionCount)
+                kind, sigmas: kind == .log ? [2.5] : [2.5, 0.5], conditionCount: conditionCount,
+                isTransformer: name.hasPrefix("dit"))
             return (name: name, conditionCount, student: try Student(parts.description, parts.weights))
         }
         for (name, _, student) in students { try student.writeC(to: "\(folder.path)/\(name).c") }
@@ -88,14 +97,14 @@ import Testing
             ) -> Int32
         for (name, conditionCount, student) in students {
             let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
-            let conditions = Self.conditions.map { Array($0.prefix(conditionCount)) }
+            let conditions = Self.conditions.map { Array(($0 + $0.map { $0 / 2 }).prefix(conditionCount)) }
             var values = [Float](repeating: .nan, count: 24)
             for (number, expected) in try student.examples(conditions: conditions, seed: 7).enumerated() {
                 #expect(generate(conditions[number], 7, UInt64(number), &values) == 0)
                 Self.expectEqual(values, expected, "\(name) \(number)")
             }
             let refused: Int32 = conditionCount == 0 ? 0 : 1
-            #expect(generate([.nan], 7, 0, &values) == refused && generate([0], 7, 0, &values) == refused)
+            #expect(generate([.nan, 1], 7, 0, &values) == refused && generate([0, 1], 7, 0, &values) == refused)
         }
     }
 

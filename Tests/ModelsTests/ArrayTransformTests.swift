@@ -19,7 +19,7 @@ struct ArrayTransformTests {
 
     @Test(
         "A network's numbers have the requested deviation, and can be turned back into the data",
-        arguments: ArrayTransform.Kind.allCases)
+        arguments: ArrayTransform.Kind.allCases.filter { $0 != .quantiles })
     func roundTrip(_ kind: ArrayTransform.Kind) throws {
         let transform = try Self.transform(kind)
         let encoded = zip(Self.showers, Self.conditions).map { transform.encoded($0, conditions: $1, sigmaData: 0.5) }

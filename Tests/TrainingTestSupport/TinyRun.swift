@@ -1,6 +1,7 @@
 package import DMDDiffusion
 import DMDEvaluation
 import DMDKernels
+import DMDLibrary
 import DMDModels
 import DMDRuns
 package import DMDTraining
@@ -13,6 +14,8 @@ package struct TinyRun {
     package init(folder: String = "", _ change: (inout RunConfiguration) -> Void = { _ in }) {
         // The suites run side by side: one core each.
         ThreadPool.configure(threadCount: 1)
+        // Each call of the library sets the pool to this number, also while another test trains.
+        Threads.count = 1
         var configuration = RunConfiguration(name: "tiny")
         configuration.run.folder = folder
         configuration.coordinator.windowSteps = 2

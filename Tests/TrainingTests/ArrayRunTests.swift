@@ -51,6 +51,7 @@ struct ArrayRunTests {
             configuration.data.transform = .log
             configuration.network.backbone = backbone
             configuration.network.periodicAxis = backbone == .mlp ? 0 : 2
+            if backbone == .dit { (configuration.network.channels, configuration.teacher.sampler) = (32, .trigFlow) }
             (configuration.network.channelMultipliers, configuration.network.attentionResolutions) = ([1], [])
             (configuration.distil.regressionWeight, configuration.distil.pairs) = (1, 30)
             (configuration.evaluate.images, configuration.evaluate.batch) = (200, 50)
@@ -67,7 +68,7 @@ struct ArrayRunTests {
 
     @Test(
         "One and two ranks train the same student of arrays, which returns examples in the layout of the data",
-        arguments: [.mlp, .ddpmpp] as [NetworkConfiguration.NetworkType])
+        arguments: [.mlp, .ddpmpp, .dit] as [NetworkConfiguration.NetworkType])
     func wholeRun(backbone: NetworkConfiguration.NetworkType) throws {
         let path = try writeData()
         let runs = [TemporaryRun(), TemporaryRun()]
@@ -84,19 +85,20 @@ struct ArrayRunTests {
 
         let configuration = try settings(path, in: runs[0].folder, backbone)
         let export = try student(of: runs[0], configuration)
-        let samples = try StudentArrays(export, configuration: configuration, count: 300, seed: 5)
+        let sampler = try RunSampler(export, configuration: configuration)
+        let samples = try SampledArrays(sampler, configuration: configuration, count: 300, seed: 5)
         try samples.write(to: data.folder + "/made.h5")
         let made = try ArrayData(path: data.folder + "/made.h5", values: "events", conditions: ["energies"])
         #expect(made.values.sizes == [300, 2, 3])
         let (values, conditions) = try made.examples(0..<300)
         #expect(conditions.allSatisfy { (1...50).contains($0[0]) } && values.allSatisfy { $0 >= 0 && $0.isFinite })
 
-        let chosen = try StudentArrays(export, configuration: configuration, count: 3, conditions: [7], seed: 5)
+        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [7], seed: 5)
         try chosen.write(to: data.folder + "/chosen.h5")
         let sevens = try ArrayData(path: data.folder + "/chosen.h5", values: "events", conditions: ["energies"])
         #expect(try sevens.examples(0..<3).conditions == [[7], [7], [7]])
         #expect(throws: DMDError.self) {
-            try StudentArrays(export, configuration: configuration, count: 3, conditions: [7, 8], seed: 5)
+            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [7, 8], seed: 5)
         }
 
         // The exported file alone makes the same examples.
@@ -144,13 +146,45 @@ struct ArrayRunTests {
         #expect(configuration.network.imageChannels == 1 + 2 + 24)
         #expect(try configuration.kind.open().count == 800)
         _ = try runAllStages(configuration)
-        let samples = try StudentArrays(
-            student(of: run, configuration), configuration: configuration, count: 50, seed: 5)
+        let samples = try SampledArrays(
+            RunSampler(student(of: run, configuration), configuration: configuration), configuration: configuration,
+            count: 50, seed: 5)
         try samples.write(to: data.folder + "/made.h5")
         let made = try ArrayData(path: data.folder + "/made.h5", values: "showers", conditions: ["incident_energies"])
         #expect(made.values.sizes == [50, 24] && made.conditions[0].sizes == [50, 1])
         let cells = try made.values.examples(0..<50)
         #expect(cells.allSatisfy { $0 >= 0 && $0.isFinite } && cells.contains { $0 > 0 })
+    }
+
+    @Test("A transformer learns the ranks of showers by flow matching, and its teacher can be sampled like its student")
+    func transformerOfShowers() throws {
+        let run = TemporaryRun()
+        let (source, detector) = try writeShowers()
+        var configuration = try settings(writeData(), in: run.folder, .dit)
+        configuration.data.source = .file(path: source)
+        (configuration.data.values, configuration.data.conditions) = ("showers", ["incident_energies"])
+        (configuration.data.transform, configuration.data.calorimeter) = (.quantiles, detector)
+        (configuration.network.prediction, configuration.network.noiseSchedule) = (.flow, .flow)
+        configuration.network.patch = [1, 2, 3]
+        try configuration.readNamedFiles(continuesRun: false)
+        #expect(configuration.network.arraySizes == [2, 4, 3] && configuration.network.faults.isEmpty)
+        _ = try runAllStages(configuration)
+        let report = try String(contentsOfFile: run.layout.report, encoding: .utf8)
+        #expect(report.contains("width in r, layer 1") && report.contains("separation "))
+
+        let checkpoint = try #require(
+            try run.layout.checkpoints(of: "teacher").newestVerified(settingAside: false).found)
+        let teacher = try WeightsExport(checkpoint, role: .teacher, values: nil, configuration: configuration)
+        let samples = try SampledArrays(
+            RunSampler(teacher, configuration: configuration), configuration: configuration, count: 20,
+            conditions: [5000],
+            seed: 5)
+        #expect(samples.networkCalls == 2 * configuration.evaluate.teacherHeunSteps - 1)
+        try samples.write(to: data.folder + "/made.h5")
+        let made = try ArrayData(path: data.folder + "/made.h5", values: "showers", conditions: ["incident_energies"])
+        // In the data, the detector sees 0.96 of the energy, give or take 0.03. That needs no training.
+        let seen = try (0..<20).map { try made.values.examples($0..<$0 + 1).reduce(0, +) / 5000 }
+        #expect(abs(seen.sorted()[10] - 0.96) < 0.1, "\(seen)")
     }
 
     @Test("A run with few examples trains, and its evaluation leaves out the figures that need more, with a note")

@@ -113,8 +113,12 @@ struct ExportTests {
     @Test("A student's images depend on seed and label, not on the batch size, and each label has its own row")
     func samples() throws {
         let export = try Self.export(.student, of: configuration, to: temporary.folder + "/student.safetensors")
-        func samples(_ labels: [Int], seed: UInt64, batch: Int) throws -> StudentSamples {
-            try StudentSamples(export, configuration: configuration, labels: labels, seed: seed, batch: batch)
+        func samples(_ labels: [Int], seed: UInt64, batch: Int) throws -> SampledImages {
+            var configuration = configuration
+            configuration.evaluate.batch = batch
+            return try SampledImages(
+                RunSampler(export, configuration: configuration), configuration: configuration, labels: labels,
+                seed: seed)
         }
         let labels = [7, 2, 7, 2, 7]
         let whole = try samples(labels, seed: 5, batch: 5)

@@ -42,8 +42,8 @@ struct PictureScaleTests {
         let store = run.layout.checkpoints(of: "distil")
         let checkpoint = try #require(try store.newestVerified(settingAside: false).found)
         let export = try WeightsExport(checkpoint, role: .student, values: nil, configuration: configuration)
-        let samples = try StudentSamples(
-            export, configuration: configuration, labels: [0, 0], seed: 1, batch: 2)
+        let samples = try SampledImages(
+            RunSampler(export, configuration: configuration), configuration: configuration, labels: [0, 0], seed: 1)
         #expect(samples.picture.channels == 1)
         let path = run.folder + "/samples.tif"
         try samples.writeTIFF(to: path)

@@ -14,6 +14,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         /// the first condition. It also learns the share of each part in the sum, and the share of each value in its
         /// part. So errors in the many small values do not change the sum.
         case shares(parts: [Int])
+        /// The same numbers by their ranks, which are standard normal already.
+        case quantiles(ShowerQuantiles)
     }
 
     /// The sizes of one example in the data.
@@ -46,6 +48,9 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     private struct Spread: Sendable, Equatable, Codable {
         let means: [Float], deviations: [Float]
 
+        /// Changes nothing.
+        init(width: Int) { (means, deviations) = ((0..<width).map { _ in 0 }, (0..<width).map { _ in 1 }) }
+
         init(_ rows: [[Float]]) {
             let width = rows.first?.count ?? 0
             var (sums, squares) = ([Double](repeating: 0, count: width), [Double](repeating: 0, count: width))
@@ -68,17 +73,19 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 
     /// How a configuration names the scaling.
     package enum Kind: String, Sendable, CaseIterable {
-        case linear, log, shares, sharesByEnergy
+        case linear, log, shares, sharesByEnergy, quantiles
 
         /// True if the networks learn how a detector's parts share the energy of a particle.
-        package var dividesEnergy: Bool { self == .shares || self == .sharesByEnergy }
+        package var dividesEnergy: Bool { self != .linear && self != .log }
     }
 
     /// Learns the transform from examples of the data. `parts` are the sizes of the detector's parts, if there is one.
+    /// `rings` says how many cells lie side by side along the radius in each; the others repeat them at other angles.
     ///
     /// Throws: if the values cannot be scaled in this way.
     package init(
-        _ kind: Kind, sizes: [Int], parts: [Int], conditionWidths: [Int], examples: [[Float]], conditions: [[Float]]
+        _ kind: Kind, sizes: [Int], parts: [Int], rings: [Int]? = nil, conditionWidths: [Int], examples: [[Float]],
+        conditions: [[Float]]
     ) throws(ArrayFault) {
         let width = sizes.reduce(1, *)
         guard parts.reduce(0, +) == width || parts.isEmpty && !kind.dividesEnergy else {
@@ -98,6 +105,19 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
             let small = Double(sorted[sorted.count / 100])
             scaling = .logarithm(floor: Float(max(mean * Self.leastFloor, min(mean / 1000, small))))
         case .shares, .sharesByEnergy: scaling = .shares(parts: parts)
+        case .quantiles:
+            // Ranks need numbers that can be sorted.
+            for (number, (example, conditions)) in zip(examples, conditions).enumerated() {
+                if let problem = Self.problem(example[...], conditions: conditions, isLinear: false, needsEnergy: true)
+                {
+                    throw ArrayFault(
+                        problem.0, example: number, array: problem.condition.map { Self.array($0, conditionWidths) })
+                }
+            }
+            scaling = .quantiles(
+                ShowerQuantiles(
+                    examples, energies: conditions.map { $0[0] }, cellCounts: parts, ringCounts: rings ?? parts,
+                    least: 2 * (threshold ?? 1)))
         }
         areLogarithms = (0..<(conditions.first?.count ?? 0)).map { index in
             let numbers = conditions.map { $0[index] }.sorted()
@@ -107,10 +127,14 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         self.conditions = Spread(conditions.map { Self.scaled($0, areLogarithms) })
         let (scaling, energies) = (scaling, conditions.map { $0.first ?? 1 })
         let hasRoots = kind == .sharesByEnergy
-        let rows = zip(examples, energies).map { Self.scaled($0, scaling, energy: $1, hasRoots: hasRoots) }
-        let dependence = hasRoots ? EnergyDependence(rows, energies: energies, firstCell: 1 + parts.count) : nil
-        values = Spread(dependence.map { zip(rows, energies).map($0.standard) } ?? rows)
-        energyDependence = dependence
+        if case .quantiles(let quantiles) = scaling {
+            (values, energyDependence) = (Spread(width: quantiles.width), nil)
+        } else {
+            let rows = zip(examples, energies).map { Self.scaled($0, scaling, energy: $1, hasRoots: hasRoots) }
+            let dependence = hasRoots ? EnergyDependence(rows, energies: energies, firstCell: 1 + parts.count) : nil
+            values = Spread(dependence.map { zip(rows, energies).map($0.standard) } ?? rows)
+            energyDependence = dependence
+        }
         for (number, (example, conditions)) in zip(examples, conditions).enumerated() {
             try check(example[...], conditions: conditions, number: number)
         }
@@ -120,20 +144,34 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package func check(
         _ example: ArraySlice<Float>, conditions: [Float], number: Int = 0
     ) throws(ArrayFault) {
-        func fault(_ problem: ArrayTransformError, condition: Int? = nil) -> ArrayFault {
-            ArrayFault(problem, example: number, array: condition.map(array(ofCondition:)))
+        var problem = Self.problem(
+            example, conditions: conditions, isLinear: scaling == .linear, needsEnergy: needsEnergy)
+        if problem == nil, let place = conditions.indices.first(where: { areLogarithms[$0] && conditions[$0] <= 0 }) {
+            problem = (.conditionNotPositive, place)
         }
-        guard example.allSatisfy(\.isFinite) else { throw fault(.notFinite) }
-        if let place = conditions.firstIndex(where: { !$0.isFinite }) { throw fault(.notFinite, condition: place) }
-        if scaling != .linear, example.contains(where: { $0 < 0 }) { throw fault(.negative) }
-        if case .shares = scaling, (conditions.first ?? 0) <= 0 { throw fault(.noEnergy, condition: 0) }
-        if let place = conditions.indices.first(where: { areLogarithms[$0] && conditions[$0] <= 0 }) {
-            throw fault(.conditionNotPositive, condition: place)
+        guard let problem else { return }
+        throw ArrayFault(problem.0, example: number, array: problem.condition.map { Self.array($0, conditionWidths) })
+    }
+
+    private var needsEnergy: Bool {
+        switch scaling {
+        case .linear, .logarithm: false
+        case .shares, .quantiles: true
         }
     }
 
-    /// The number of the array that has a condition.
-    private func array(ofCondition place: Int) -> Int {
+    /// What is wrong with an example, and the place of the condition if it is one.
+    private static func problem(
+        _ example: ArraySlice<Float>, conditions: [Float], isLinear: Bool, needsEnergy: Bool
+    ) -> (ArrayTransformError, condition: Int?)? {
+        guard example.allSatisfy(\.isFinite) else { return (.notFinite, nil) }
+        if let place = conditions.firstIndex(where: { !$0.isFinite }) { return (.notFinite, place) }
+        if !isLinear, example.contains(where: { $0 < 0 }) { return (.negative, nil) }
+        return needsEnergy && (conditions.first ?? 0) <= 0 ? (.noEnergy, 0) : nil
+    }
+
+    /// The number of the array that has the condition at a place.
+    private static func array(_ place: Int, _ conditionWidths: [Int]) -> Int {
         var end = 0
         return conditionWidths.firstIndex { width in
             end += width
@@ -148,6 +186,10 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         if case .shares(let parts) = scaling {
             valueCount -= 1 + parts.count
             guard parts.allSatisfy({ 1...width ~= $0 }), parts.reduce(0, +) == valueCount else { return false }
+        }
+        if case .quantiles(let quantiles) = scaling {
+            guard quantiles.fits(width: width) else { return false }
+            valueCount -= quantiles.order
         }
         return values.means.count == width && values.deviations.count == width
             && conditions.means.count == conditionCount && conditions.deviations.count == conditionCount
@@ -194,6 +236,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         switch scaling {
         case .linear: return numbers.map(cut)
         case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
+        case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: conditions.first ?? 1)
         case .shares(let parts):
             let total = max(0, numbers[0]) * (conditions.first ?? 1)
             let energies = Self.filled(total, numbers[1...parts.count].map(Self.share))
@@ -215,6 +258,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         switch scaling {
         case .linear: return example
         case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
+        case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
         case .shares(let parts):
             var first = 0
             let cells = parts.map { count in
@@ -312,6 +356,7 @@ extension ArrayTransform {
         case .linear: return cut(numbers, &graph)
         case .logarithm(let floor):
             return cut(graph(.multiply, exponentialMinus1(numbers, &graph), graph.constant(floor)), &graph)
+        case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: graph.part(conditions, 0..<1), &graph)
         case .shares(let parts):
             let total = graph(.multiply, positive(graph.part(numbers, 0..<1), &graph), graph.part(conditions, 0..<1))
             let energies = filled(total, shares(1..<1 + parts.count, &graph), parts.map { _ in 0 }, &graph)

@@ -66,7 +66,8 @@ extension NetworkConfiguration {
             return [
                 NetworkFault(
                     "network.type",
-                    "\(name) is for examples with two or three dimensions, and these have \(arraySizes.count); use mlp")
+                    "\(name) is for examples with two or three dimensions, and these have \(arraySizes.count); use mlp or dit"
+                )
             ]
         }
         guard textChannels == 0 else { return [NetworkFault("network.textChannels", "arrays have no captions; use 0")] }

@@ -59,7 +59,7 @@ struct AttentionLayer: Sendable {
     /// Shapes: x, addend and result `[N, ..., channels]`, context `[N, ..., contextChannels]`.
     func callAsFunction(
         _ x: Variable, to context: Variable? = nil, isCausal: Bool = false, _ weights: BoundWeights,
-        adding addend: consuming Variable
+        adding addend: consuming Variable?
     ) -> Variable {
         let context = context ?? x
         let found = attention(

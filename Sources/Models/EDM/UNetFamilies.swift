@@ -7,14 +7,7 @@ struct ADMFamily: NetworkFamily {
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
         let faults = configuration.levelFaults
         if !faults.isEmpty { return faults }
-        let width = CaptionEncoder.channelsPerHead
-        if !configuration.textChannels.isMultiple(of: width) {
-            return [
-                NetworkFault(
-                    "network.textChannels", "\(configuration.textChannels) is not 0 or a multiple of \(width)")
-            ]
-        }
-        return configuration.headWidthFaults
+        return configuration.textWidthFaults.isEmpty ? configuration.headWidthFaults : configuration.textWidthFaults
     }
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { ADMUNet(configuration) }
@@ -44,6 +37,13 @@ extension NetworkConfiguration {
                 NetworkFault(
                     "network.textChannels", "\(backbone.rawValue) cannot read captions; use 0, or network.type adm")
             ]
+    }
+
+    /// Faults of the text encoder of a network that reads captions.
+    var textWidthFaults: [NetworkFault] {
+        let width = CaptionEncoder.channelsPerHead
+        return textChannels.isMultiple(of: width)
+            ? [] : [NetworkFault("network.textChannels", "\(textChannels) is not 0 or a multiple of \(width)")]
     }
 
     /// Faults of a network whose embedding expects c_noise of a few units, but would get times up to 1000.

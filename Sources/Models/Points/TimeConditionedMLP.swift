@@ -1,6 +1,5 @@
 import DMDDiffusion
 import DMDTensors
-import Glibc
 
 /// A small network for points, arrays and tiny images: residual blocks of linear layers, each told the noise level and
 /// the condition.
@@ -120,7 +119,7 @@ struct TimeConditionedMLP: Backbone {
     }
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
-        Embedding(silu(map(waves(noiseLevels), condition, weights)))
+        Embedding(silu(map(slowWaves(noiseLevels, channels: channels), condition, weights)))
     }
 
     /// The network's output for an array as operations that other programs do. All examples have the same noise level.
@@ -134,7 +133,8 @@ struct TimeConditionedMLP: Backbone {
             guard let weight = named["model.\(name).weight"] else { preconditionFailure("no layer \(name)") }
             return graph.linear(input, weight: weight, bias: named["model.\(name).bias"])
         }
-        var embedding = graph.constant(map.noise(waves([noiseLevel]), .frozen(weights)).value.elements)
+        var embedding = graph.constant(
+            map.noise(slowWaves([noiseLevel], channels: channels), .frozen(weights)).value.elements)
         if let conditions {
             // 1 for every example: the input that marks the numbers as known.
             let first = graph.part(conditions, 0..<1)
@@ -160,16 +160,6 @@ struct TimeConditionedMLP: Backbone {
         let straight = graph(.multiply, x, layer("single.factor", embedding, &graph))
         return graph(
             .add, values, graph(.add, straight, graph(.multiply, step, layer("single.height", embedding, &graph))))
-    }
-
-    /// cos and sin of c_noise times frequencies from 1 to 16, evenly spaced in their logarithm, `[N, C]`.
-    ///
-    /// c_noise spans 2.6 over all noise levels. So the slowest wave makes less than half a turn, and the fastest six
-    /// turns.
-    private func waves(_ conditioning: [Float]) -> Tensor {
-        let half = channels / 2
-        let frequencies = (0..<half).map { pow(16, Double($0) / Double(half - 1)) }
-        return noiseWaves(of: conditioning, waves: half, order: .cosineFirst) { Double($0) * frequencies[$1] }
     }
 }
 

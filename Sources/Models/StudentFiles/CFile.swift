@@ -14,6 +14,7 @@ extension StudentGraph {
 /// Writes a ``StudentGraph`` as C.
 ///
 /// A result that others use more than once gets an array. The other operations are parts of longer expressions.
+/// Results of long graphs take over the arrays of those that nobody reads any more.
 private struct CFile {
     private let graph: StudentGraph
     private let prefix: String
@@ -28,9 +29,17 @@ private struct CFile {
     private var pickedPlaces: [[Int]: Int] = [:]
     private var placeTable = [0]
     private var weights = CWeights()
+    /// The operation that reads each result last.
+    private let lastReaders: [Int]
+    /// The arrays on the stack, with the result that each holds now.
+    private var arrays: [(name: String, holder: StudentGraph.Value)] = []
+
+    /// Up to this many numbers on the stack, each result has an array of its own, which is easier to read.
+    private static let ampleStackNumbers = 1 << 14
 
     init(_ graph: StudentGraph, prefix: String) {
         (self.graph, self.prefix, isStored) = (graph, prefix, Self.storedResults(of: graph))
+        lastReaders = Self.lastReaders(in: graph, isStored: isStored)
         for (index, (operation, count)) in graph.operations.enumerated() {
             switch operation {
             case .input(let name): addInput(index, name, count)
@@ -76,12 +85,27 @@ private struct CFile {
             case .linear(let input, _, _):
                 store(input)
                 isStored[index] = true
+            case .product, .reduced, .repeated:
+                operation.operands.forEach(store)
+                isStored[index] = true
             case .zeroBelow(_, let value), .picked(let value, _): store(value)
             case .joined: isStored[index] = index != graph.output.index
             default: break
             }
         }
         return isStored
+    }
+
+    /// An operation without an array is computed where it is read.
+    private static func lastReaders(in graph: StudentGraph, isStored: [Bool]) -> [Int] {
+        var readers = Array(graph.operations.indices)
+        readers[graph.output.index] = .max
+        for index in graph.operations.indices.reversed() {
+            for value in graph.operations[index].operation.operands {
+                readers[value.index] = max(readers[value.index], isStored[index] ? index : readers[index])
+            }
+        }
+        return readers
     }
 
     private mutating func addInput(_ index: Int, _ name: String, _ count: Int) {
@@ -103,22 +127,83 @@ private struct CFile {
 
     /// Writes the statements that compute a result into an array of its own.
     private mutating func store(_ value: StudentGraph.Value) {
-        let name = "v\(value.index)"
-        // Layers read eight numbers at a time and write sixteen.
-        let size = value.count + (-value.count & 15)
-        stackNumbers += size
-        code += "    float \(name)[\(size)]\(size == value.count ? "" : " = {0}");\n"
+        let name = array(for: value)
         defer { places[value.index] = (name, 0) }
         switch operation(value) {
         case .joined(let parts): join(parts, name)
         case .linear(let input, let weight, let bias):
-            let bias = add(constants: bias?.elements ?? [Float](repeating: 0, count: value.count))
-            let first = weights.add(weight)
-            code +=
-                "    \(prefix)_linear(\(first), \(prefix)_constants + \(bias), v\(input.index), \(input.count), \(name), "
-            code += "\(value.count));\n"
+            let (outputs, inputs) = (weight.shape[0], weight.shape[1])
+            let bias = add(constants: bias?.elements ?? [Float](repeating: 0, count: outputs))
+            let layer = "\(prefix)_linear(\(weights.add(weight)), \(prefix)_constants + \(bias)"
+            if input.count == inputs {
+                code += "    \(layer), \(start(of: input)), \(inputs), \(name), \(outputs));\n"
+            } else {
+                code += """
+                        for (i = 0; i < \(input.count / inputs); ++i) {
+                            float x[\(Self.padded(inputs))] = {0}, y[\(Self.padded(outputs))];
+                            for (int j = 0; j < \(inputs); ++j) x[j] = \(text(input, "i * \(inputs) + j"));
+                            \(layer), x, \(inputs), y, \(outputs));
+                            for (int j = 0; j < \(outputs); ++j) \(name)[i * \(outputs) + j] = y[j];
+                        }
+
+                    """
+            }
+        case .product(let a, let b, let rows, let inner, let columns):
+            code += """
+                    for (i = 0; i < \(value.count / columns); ++i) {
+                        float y[\(columns)] = {0};
+                        for (int k = 0; k < \(inner); ++k) {
+                            const float x = \(text(a, "i * \(inner) + k"));
+                            const float *row = \(start(of: b)) + (i / \(rows) * \(inner) + k) * \(columns);
+                            for (int j = 0; j < \(columns); ++j) y[j] += x * row[j];
+                        }
+                        for (int j = 0; j < \(columns); ++j) \(name)[i * \(columns) + j] = y[j];
+                    }
+
+                """
+        case .reduced(let reduction, let runs, let length):
+            let next = text(runs, "i * \(length) + j")
+            code += """
+                    for (i = 0; i < \(value.count); ++i) {
+                        float y = \(text(runs, "i * \(length)"));
+                        for (int j = 1; j < \(length); ++j) \(reduction == .sum ? "y += \(next)" : "y = \(next) > y ? \(next) : y");
+                        \(name)[i] = y;
+                    }
+
+                """
+        case .repeated(let numbers, let each, let times):
+            code += """
+                    for (i = 0; i < \(times); ++i)
+                        for (int j = 0; j < \(numbers.count); ++j)
+                            for (int k = 0; k < \(each); ++k) \(name)[(i * \(numbers.count) + j) * \(each) + k] = \(text(numbers, "j"));
+
+                """
         default: set(name, first: 0, to: value)
         }
+    }
+
+    /// Layers read eight numbers at a time and write sixteen.
+    private static func padded(_ count: Int) -> Int { count + (-count & 15) }
+
+    /// The name of an array for a result: a free one, or else a new one.
+    private mutating func array(for value: StudentGraph.Value) -> String {
+        if stackNumbers > Self.ampleStackNumbers,
+            let free = arrays.firstIndex(where: { $1.count == value.count && lastReaders[$1.index] < value.index })
+        {
+            arrays[free].holder = value
+            return arrays[free].name
+        }
+        let (name, size) = ("v\(value.index)", Self.padded(value.count))
+        stackNumbers += size
+        code += "    float \(name)[\(size)]\(size == value.count ? "" : " = {0}");\n"
+        arrays.append((name, value))
+        return name
+    }
+
+    /// A pointer to the first number of a result that has an array.
+    private func start(of value: StudentGraph.Value) -> String {
+        guard let (array, first) = places[value.index] else { preconditionFailure("CFile: \(value) has no array") }
+        return first == 0 ? array : "\(array) + \(first)"
     }
 
     private mutating func join(_ parts: [StudentGraph.Value], _ array: String) {
@@ -158,6 +243,10 @@ private struct CFile {
             case .sine: return "sinf(\(operand(a)))"
             case .cosine: return "cosf(\(operand(a)))"
             case .logistic: return "(1 / (1 + expf(-\(operand(a)))))"
+            case .squareRoot: return "sqrtf(\(operand(a)))"
+            // Only places in tables are rounded, and they are not negative.
+            case .floor: return "(float)(int)\(operand(a))"
+            case .step: return "(float)(\(operand(a)) >= 0)"
             }
         case .arithmetic(let arithmetic, let a, let b):
             switch arithmetic {
@@ -172,7 +261,9 @@ private struct CFile {
         case .part(let whole, let first): return text(whole, index, first + offset)
         case .picked(let a, let places):
             return text(a, "\(prefix)_places[\(Self.sum(index, offset + (pickedPlaces[places] ?? 0)))]")
-        case .input, .linear, .joined: preconditionFailure("CFile: \(value) has no array")
+        case .entries(let table, let places): return text(table, "(int)\(operand(places))")
+        case .input, .linear, .joined, .product, .reduced, .repeated:
+            preconditionFailure("CFile: \(value) has no array")
         }
     }
 

@@ -30,6 +30,9 @@ private struct ONNXFile {
             case .constant(let numbers):
                 names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
                 continue
+            case .function(.step, let value):
+                add("Less", [name(value), constant([0], [])], result + "less")
+                add("Where", [result + "less", constant([0], []), constant([1], [])], result)
             case .function(let function, let value): add(Self.name(function), [name(value)], result)
             case .arithmetic(let arithmetic, let a, let b): add(Self.name(arithmetic), [name(a), name(b)], result)
             case .zeroBelow(let limit, let value):
@@ -37,7 +40,32 @@ private struct ONNXFile {
                 add("Where", [result + "less", constant([0], []), name(value)], result)
             case .linear(let input, let weight, let bias):
                 let bias = bias.map { [constant($0.elements, $0.shape.list)] } ?? []
-                add("Gemm", [name(input), constant(weight.elements, weight.shape.list)] + bias, result, ["transB": 1])
+                let (weights, inputs) = (constant(weight.elements, weight.shape.list), weight.shape[1])
+                if input.count == inputs {
+                    add("Gemm", [name(input), weights] + bias, result, ["transB": 1])
+                } else {
+                    add("Gemm", [shaped(name(input), [inputs]), weights] + bias, result + "rows", ["transB": 1])
+                    shaped(result + "rows", [count], as: result)
+                }
+            case .product(let a, let b, let rows, let inner, let columns):
+                let pairs = count / rows / columns
+                let factors = [shaped(name(a), [pairs, rows, inner]), shaped(name(b), [pairs, inner, columns])]
+                add("MatMul", factors, result + "rows")
+                shaped(result + "rows", [count], as: result)
+            case .reduced(let reduction, let value, let length):
+                let runs = shaped(name(value), [count, length])
+                if reduction == .sum {
+                    add("ReduceSum", [runs, constant(integers: [2])], result, ["keepdims": 0])
+                } else {
+                    add("ReduceMax", [runs], result, ["keepdims": 0], axes: [2])
+                }
+            case .repeated(let value, let each, let times):
+                let sizes = constant(integers: [1, times, 1, each])
+                add("Expand", [shaped(name(value), [1, value.count, 1]), sizes], result + "rows")
+                shaped(result + "rows", [count], as: result)
+            case .entries(let table, let places):
+                add("Cast", [name(places)], result + "places", ["to": Self.integerType])
+                add("Gather", [shaped(name(table), []), result + "places"], result)
             case .part(let value, let first):
                 add("Slice", [name(value)] + [first, first + count, 1].map { constant(integers: [$0]) }, result)
             case .joined(let values): add("Concat", values.map(name), result, ["axis": 1])
@@ -57,6 +85,9 @@ private struct ONNXFile {
         case .sine: "Sin"
         case .cosine: "Cos"
         case .logistic: "Sigmoid"
+        case .squareRoot: "Sqrt"
+        case .floor: "Floor"
+        case .step: preconditionFailure("ONNXFile: a step is two operations")
         }
     }
 
@@ -71,8 +102,17 @@ private struct ONNXFile {
         }
     }
 
+    /// A value with these sizes after its first axis, which takes what is left. Returns its name.
+    @discardableResult
+    private mutating func shaped(_ value: String, _ sizes: [Int], as name: String? = nil) -> String {
+        let name = name ?? "s\(nodes.count)"
+        add("Reshape", [value, constant(integers: [-1] + sizes)], name)
+        return name
+    }
+
     private mutating func add(
-        _ operation: String, _ inputs: [String], _ result: String, _ integers: KeyValuePairs<String, Int> = [:]
+        _ operation: String, _ inputs: [String], _ result: String, _ integers: KeyValuePairs<String, Int> = [:],
+        axes: [Int] = []
     ) {
         var node = Message()
         for input in inputs { node.add(1, input) }
@@ -83,6 +123,13 @@ private struct ONNXFile {
             attribute.add(1, name)
             attribute.add(3, value)
             attribute.add(20, 2)
+            node.add(5, attribute)
+        }
+        if !axes.isEmpty {
+            var attribute = Message()
+            attribute.add(1, "axes")
+            for axis in axes { attribute.add(8, axis) }
+            attribute.add(20, 7)
             node.add(5, attribute)
         }
         nodes.append(node)

@@ -1,5 +1,4 @@
-import DMDDiffusion
-package import DMDTensors
+import DMDTensors
 
 /// What a student of arrays computes for an example, step by step, from the conditions to the units of the data.
 ///
@@ -21,8 +20,16 @@ package struct StudentGraph {
         case arithmetic(Arithmetic, Value, Value)
         /// Replaces numbers below a limit by 0.
         case zeroBelow(Float, Value)
-        /// A linear layer. Shapes: weight `[outputs, inputs]`, bias `[outputs]`.
+        /// A linear layer, for each run of `inputs` numbers. Shapes: weight `[outputs, inputs]`, bias `[outputs]`.
         case linear(Value, weight: Tensor, bias: Tensor?)
+        /// Products of several pairs of matrices, `[rows, inner]` and `[inner, columns]`.
+        case product(Value, Value, rows: Int, inner: Int, columns: Int)
+        /// A number for each run of `length`.
+        case reduced(Reduction, Value, length: Int)
+        /// Each number `each` times, and all that `times` times.
+        case repeated(Value, each: Int, times: Int)
+        /// The numbers of a constant at places that the graph computes.
+        case entries(Value, at: Value)
         /// The numbers from `first` on.
         case part(Value, first: Int)
         case joined([Value])
@@ -32,65 +39,25 @@ package struct StudentGraph {
         var operands: [Value] {
             switch self {
             case .input, .constant: []
-            case .function(_, let a), .zeroBelow(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _):
+            case .function(_, let a), .zeroBelow(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _),
+                .reduced(_, let a, _), .repeated(let a, _, _):
                 [a]
-            case .arithmetic(_, let a, let b): [a, b]
+            case .arithmetic(_, let a, let b), .product(let a, let b, _, _, _), .entries(let a, let b): [a, b]
             case .joined(let parts): parts
             }
         }
     }
 
-    enum Function { case exponential, logarithm, sine, cosine, logistic }
+    /// `step` is 1 from 0 on, and 0 below.
+    enum Function { case exponential, logarithm, sine, cosine, logistic, squareRoot, floor, step }
+    enum Reduction { case sum, maximum }
     enum Arithmetic { case add, subtract, multiply, divide, minimum, maximum }
 
     private(set) var operations: [(operation: Operation, count: Int)] = []
     /// The last result.
     var output: Value { Value(index: operations.count - 1, count: operations.last?.count ?? 0) }
 
-    /// Describes a student. Returns nil if its network is not an `mlp`.
-    ///
-    /// The inputs are `conditions`, in the units of the data, and `noise` with numbers of the standard normal
-    /// distribution. Each further call of the student has one more, `noise1` and so on. For Geant4's example Par04, all
-    /// are one input, as ``Par04Mesh`` says.
-    package init?(
-        _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
-        for mesh: Par04Mesh? = nil
-    ) {
-        let denoiser = Denoiser(network)
-        guard let mlp = denoiser.backbone as? TimeConditionedMLP else { return nil }
-        let noiseCount = sigmas.count * transform.width
-        let input = mesh.map { _ in self.input("input", count: noiseCount + Par04Mesh.conditionCount) }
-        let conditions =
-            input.map {
-                self(.multiply, part($0, noiseCount..<noiseCount + 1), constant(Par04Mesh.largestEnergy))
-            } ?? self.input("conditions", count: transform.conditionCount)
-        let known = transform.encodedConditions(conditions, &self)
-        var examples: Value?
-        for (call, sigma) in sigmas.enumerated() {
-            let noise =
-                input.map { part($0, call * transform.width..<(call + 1) * transform.width) }
-                ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.width)
-            let scaled = self(.multiply, noise, constant(sigma))
-            let x = examples.map { self(.add, $0, scaled) } ?? scaled
-            examples = denoised(x, sigma, known, mlp, denoiser.preconditioning, weights)
-        }
-        guard let examples else { return nil }
-        let decoded = transform.decoded(examples, conditions, sigmaData: Float(network.sigmaData), &self)
-        if let mesh { _ = picked(self(.divide, decoded, conditions), mesh.places) }
-    }
-
-    /// D(x; s) = c_skip x + c_out F(c_in x; c_noise), see ``Preconditioning``.
-    private mutating func denoised(
-        _ x: Value, _ sigma: Float, _ conditions: Value?, _ mlp: TimeConditionedMLP, _ preconditioning: Preconditioning,
-        _ weights: NetworkWeights
-    ) -> Value {
-        let input = self(.multiply, x, constant(preconditioning.input(sigma)))
-        let output = mlp.output(
-            input, noiseLevel: preconditioning.conditioning(sigma), conditions: conditions, weights, &self)
-        return self(
-            .add, self(.multiply, x, constant(preconditioning.skip(sigma))),
-            self(.multiply, output, constant(preconditioning.output(sigma))))
-    }
+    init() {}
 
     private mutating func add(_ operation: Operation, count: Int) -> Value {
         operations.append((operation, count))
@@ -110,12 +77,53 @@ package struct StudentGraph {
         return add(.arithmetic(arithmetic, a, b), count: max(a.count, b.count))
     }
 
+    mutating func callAsFunction(_ arithmetic: Arithmetic, _ a: Value, _ number: Float) -> Value {
+        self(arithmetic, a, constant(number))
+    }
+
+    /// low + (high - low) share.
+    mutating func between(_ low: Value, _ high: Value, _ share: Value) -> Value {
+        self(.add, low, self(.multiply, self(.subtract, high, low), share))
+    }
+
     mutating func zeroBelow(_ limit: Float, _ value: Value) -> Value {
         add(.zeroBelow(limit, value), count: value.count)
     }
 
     mutating func linear(_ input: Value, weight: Tensor, bias: Tensor?) -> Value {
-        add(.linear(input, weight: weight, bias: bias), count: weight.shape[0])
+        add(.linear(input, weight: weight, bias: bias), count: input.count / weight.shape[1] * weight.shape[0])
+    }
+
+    mutating func product(_ a: Value, _ b: Value, rows: Int, inner: Int, columns: Int) -> Value {
+        add(.product(a, b, rows: rows, inner: inner, columns: columns), count: a.count / inner * columns)
+    }
+
+    mutating func reduced(_ reduction: Reduction, _ value: Value, length: Int) -> Value {
+        add(.reduced(reduction, value, length: length), count: value.count / length)
+    }
+
+    /// The same for runs of different lengths.
+    mutating func reduced(_ reduction: Reduction, _ value: Value, lengths: [Int]) -> Value {
+        let length = lengths.max() ?? 1
+        if lengths.allSatisfy({ $0 == length }) { return reduced(reduction, value, length: length) }
+        var (places, isOwn) = ([Int](), [Float]())
+        for count in lengths {
+            let first = places.last.map { $0 + 1 } ?? 0
+            places += (0..<length).map { first + min($0, count - 1) }
+            isOwn += (0..<length).map { $0 < count ? 1 : 0 }
+        }
+        let padded = picked(value, places)
+        return reduced(reduction, reduction == .sum ? self(.multiply, padded, constant(isOwn)) : padded, length: length)
+    }
+
+    mutating func repeated(_ value: Value, each: Int, times: Int) -> Value {
+        each * times == 1 ? value : add(.repeated(value, each: each, times: times), count: value.count * each * times)
+    }
+
+    /// Traps: if float32 cannot count the numbers of the table.
+    mutating func entries(_ table: Value, at places: Value) -> Value {
+        precondition(table.count <= 1 << 24, "StudentGraph: a table of \(table.count) numbers")
+        return add(.entries(table, at: places), count: places.count)
     }
 
     mutating func part(_ value: Value, _ range: Range<Int>) -> Value {

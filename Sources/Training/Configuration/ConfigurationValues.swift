@@ -96,7 +96,11 @@ extension ExampleLayout: ConfigurationValue {
 }
 
 extension ArrayTransform.Kind: ConfigurationValue {
-    package static var kind: String { "linear, log, shares or sharesByEnergy" }
+    package static var kind: String { "linear, log, shares, sharesByEnergy or quantiles" }
+}
+
+extension TeacherConfiguration.Sampler: ConfigurationValue {
+    package static var kind: String { "heun or trigFlow" }
 }
 
 extension EvaluationConfiguration.StudentWeights: ConfigurationValue {

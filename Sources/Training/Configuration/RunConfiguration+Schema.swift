@@ -40,14 +40,15 @@ extension RunConfiguration {
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
             "transform of the array values before training: none (linear), logarithm (log), or energy fractions per "
-                + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy)"),
+                + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy), "
+                + "or the ranks of total, layers and cells as normal numbers (quantiles)"),
         ConfigurationKey(
             "data.calorimeter", \.data.calorimeter, .any,
             "detector geometry of the values: photons, electrons, or the path of a CaloChallenge binning file; empty = "
                 + "none", files: ["photons", "electrons"]),
         ConfigurationKey(
             "data.periodicAxis", \.network.periodicAxis, .atLeast(0),
-            "periodic axis of the array, such as an azimuthal angle, for circular padding in a U-Net; axis 0 counts "
+            "periodic axis of the array, such as an azimuthal angle, for circular padding in a U-Net or dit; axis 0 counts "
                 + "the examples, so 0 = none"),
         ConfigurationKey(
             "data.resolution", \.network.resolution, .atLeast(1),
@@ -61,8 +62,8 @@ extension RunConfiguration {
     private static let networkKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
-            "U-Net for images and arrays (adm, ddpmpp, ncsnpp), MLP for points and arrays (mlp), or the architecture "
-                + "of the folder in teacher.weights (stableDiffusion, unet2d)"),
+            "U-Net (adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
+                + "or the architecture of the folder in teacher.weights (stableDiffusion, unet2d)"),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
             "true = class-conditional; false = unconditional"),
@@ -82,8 +83,13 @@ extension RunConfiguration {
             "network.channelMultiplierEmbedding", \.network.channelMultiplierEmbedding, .atLeast(1),
             "width of the noise and class embedding, as a multiple of network.channels", binding: .stage(.teacher)),
         ConfigurationKey(
-            "network.blocks", \.network.blocks, .atLeast(1), "residual blocks per resolution level",
+            "network.blocks", \.network.blocks, .atLeast(1),
+            "residual blocks per resolution level; all blocks of a dit",
             binding: .stage(.teacher)),
+        ConfigurationKey(
+            "network.patch", \.network.patch, .positiveElements,
+            "patch size of a dit: height and width for images, a size for each axis of arrays; [] = at most 64 patches",
+            binding: .stage(.teacher), before: "[]"),
         ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
             "resolutions with self-attention", binding: .stage(.teacher)),
@@ -155,6 +161,11 @@ extension RunConfiguration {
         ConfigurationKey(
             "teacher.emaHalfLifeImages", \.teacher.emaHalfLifeImages, .atLeast(1),
             "EMA half-life, in images"),
+        ConfigurationKey(
+            "teacher.sampler", \.teacher.sampler, .any,
+            "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
+                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow)", binding: .stage(.distil),
+            before: "heun"),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",

@@ -58,6 +58,20 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// Updates between two checkpoints.
     package var checkpointEverySteps = 500
 
+    /// The path along which the teacher samples, for pairs and for the evaluation.
+    package enum Sampler: String, Sendable, CaseIterable {
+        case heun, trigFlow
+
+        func make(steps: Int, guidance: Double) -> any TeacherSampler {
+            switch self {
+            case .heun: HeunSampler(steps: steps, guidance: Float(guidance))
+            case .trigFlow: TrigFlowSampler(steps: steps, guidance: Float(guidance))
+            }
+        }
+    }
+
+    package var sampler = Sampler.heun
+
     /// True if the teacher comes from a file. The run then has no `teacher` stage.
     package var isGiven: Bool { !weights.isEmpty }
 
@@ -154,11 +168,11 @@ extension RunConfiguration {
 extension RunConfiguration {
     /// The sampler with which the teacher draws in the evaluation.
     package var teacherSampler: any TeacherSampler {
-        HeunSampler(steps: evaluate.teacherHeunSteps, guidance: Float(evaluate.teacherGuidance))
+        teacher.sampler.make(steps: evaluate.teacherHeunSteps, guidance: evaluate.teacherGuidance)
     }
 
     /// The sampler that makes the images of the teacher's pairs.
     package var pairSampler: any TeacherSampler {
-        HeunSampler(steps: distil.pairHeunSteps, guidance: Float(distil.teacherGuidance))
+        teacher.sampler.make(steps: distil.pairHeunSteps, guidance: distil.teacherGuidance)
     }
 }

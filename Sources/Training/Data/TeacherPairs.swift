@@ -81,6 +81,7 @@ package struct PairIdentity: Sendable, Equatable {
     package let teacher: String
     /// Heun steps of the teacher's sampler.
     package let heunSteps: Int
+    package var sampler = TeacherConfiguration.Sampler.heun
     /// The noise levels of the student's later calls.
     package let laterSigmas: [Double]
     /// Scale of the teacher's guidance.
@@ -101,7 +102,7 @@ package struct PairIdentity: Sendable, Equatable {
     /// True for the metadata of pairs that the same teacher made with other settings.
     func hasOtherSettings(_ stored: [String: String]) -> Bool {
         stored["teacher.sha256"] == teacher
-            && ["heun_steps", "sigmas", "guidance"].contains { stored[$0] != metadata[$0] }
+            && ["heun_steps", "sampler", "sigmas", "guidance"].contains { stored[$0] != metadata[$0] }
     }
 
     /// The entries for the metadata of a file. The keys appear in error messages.
@@ -111,6 +112,7 @@ package struct PairIdentity: Sendable, Equatable {
             "guidance": "\(guidance)", "seed": String(seed),
         ]
         metadata["captions.sha256"] = captions
+        metadata["sampler"] = sampler == .heun ? nil : sampler.rawValue
         return metadata
     }
 }

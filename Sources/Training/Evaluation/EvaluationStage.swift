@@ -56,7 +56,7 @@ package final class EvaluationStage {
         (self.control, self.place) = (control, place)
     }
 
-    /// True on rank 0, which judges and calls ``finish(_:histograms:pictures:)``.
+    /// True on rank 0, which judges and calls ``finish(_:histograms:distributions:pictures:)``.
     package var isLead: Bool { control.lead != nil }
 
     private func begin(tasks: Int) throws {
@@ -92,6 +92,7 @@ package final class EvaluationStage {
     /// Writes `evaluation.json`, `evaluation.txt` and `report.html`, and completes the stage. Only for rank 0.
     package func finish(
         _ result: any EvaluationResult, histograms: [ReportContents.Curve] = [],
+        distributions: [ReportContents.Distribution] = [],
         pictures: () throws -> [ReportContents.Grid] = { [] }
     ) throws {
         let folder = RunFolderLayout(configuration.run.folder)
@@ -100,7 +101,7 @@ package final class EvaluationStage {
         try AtomicFile.write(summary.text + "\n", to: folder.evaluationTable)
         for omission in summary.omissions { try control.lead?.notice(omission) }
         try control.lead?.stageFinished(Self.name, step: taskCount)
-        try writeReport(summary, pictures: pictures(), histograms: histograms)
+        try writeReport(summary, pictures: pictures(), histograms: histograms, distributions: distributions)
     }
 
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It
@@ -137,11 +138,12 @@ package final class EvaluationStage {
     }
 
     private func writeReport(
-        _ result: EvaluationSummary?, pictures: [ReportContents.Grid], histograms: [ReportContents.Curve]
+        _ result: EvaluationSummary?, pictures: [ReportContents.Grid], histograms: [ReportContents.Curve],
+        distributions: [ReportContents.Distribution] = []
     ) throws {
         let folder = RunFolderLayout(configuration.run.folder)
         let journal = try Journal.reading(path: folder.journal)
-        let contents = try ReportContents(
+        var contents = try ReportContents(
             title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name, result: result,
             stages: StageTimes.seconds(try journal.runEvents()).map { .init(name: $0.stage, wallSeconds: $0.seconds) },
             curves: histograms + ReportCurves.curves(journal), grids: pictures, configuration: configuration.yaml,
@@ -153,6 +155,7 @@ package final class EvaluationStage {
                 .init(label: "Weights per network", value: String(generators.student.layout.parameterCount)),
             ],
             events: try journal.events().map(ReportContents.Event.init))
+        contents.distributions = distributions
         try AtomicFile.write(Report.html(contents), to: folder.report)
     }
 }

@@ -104,11 +104,12 @@ extension Worker {
             network.readsCaptions || network.numberCount > 0
             ? { try images.condition(ofSamples: $0) }
             : { pairs in Condition(labels: pairs.map { $0 % network.classes }) }
-        let identity = PairIdentity(
+        var identity = PairIdentity(
             teacher: teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
             laterSigmas: Array(settings.studentSigmas.dropFirst()),
             guidance: settings.teacherGuidance,
             captions: network.readsCaptions ? images.source.captionsSHA256 : nil, seed: seed)
+        identity.sampler = configuration.teacher.sampler
         let files = BatchFiles(
             folder: folder.pairs, origin: identity.metadata, batch: configuration.evaluate.batch, count: settings.pairs
         ).keepingBatch

@@ -17,7 +17,7 @@ struct CheckpointExportCommand: ParsableCommand {
             It takes the newest good checkpoint, or the one that --step names.
 
             A student of arrays becomes a C file if --output ends in .c, and an ONNX model if it ends in .onnx. Its network \
-            must be an mlp.
+            must be an mlp or a dit.
 
             A student of Stable Diffusion becomes a folder that diffusers reads:
 

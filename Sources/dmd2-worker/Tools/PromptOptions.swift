@@ -12,7 +12,7 @@ struct PromptOptions: ParsableArguments {
     @Option(name: .customLong("prompts"), help: "A file with a prompt in each line.")
     var file: String?
 
-    @Flag(help: "Draw with the teacher, which needs many network calls for a picture.")
+    @Flag(help: "Draw with the teacher, which needs many network calls for a picture or an array.")
     var teacher = false
 
     @Option(

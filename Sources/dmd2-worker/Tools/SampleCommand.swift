@@ -39,7 +39,7 @@ struct SampleCommand: ParsableCommand {
 
               dmd2 sample runs/cells --images 100 --output cells.tif
 
-            Without --prompt it draws the labels of a run. Without --seed, the first images are the same as in the run's \
+            Without --prompt it draws the labels of a run. --teacher draws as the run's evaluation does. Without --seed, the first images are the same as in the run's \
             evaluation.
             """)
 
@@ -114,8 +114,8 @@ struct SampleCommand: ParsableCommand {
             if let output, format != .png, format != .folder {
                 throw ValidationError("--output \(output): for pictures of prompts, end it in .png or /")
             }
-        } else if prompts.teacher || prompts.guidance != nil {
-            throw ValidationError("--teacher and --guidance go with --prompt")
+        } else if prompts.guidance != nil {
+            throw ValidationError("--guidance goes with --prompt")
         }
     }
 
@@ -168,13 +168,12 @@ struct SampleCommand: ParsableCommand {
         ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
         let output = try outputPath(of: configuration.run.name)
         try configuration.checkIsNoInput(output)
-        let export = try export(folder, configuration)
         let count = images ?? 100
         var display = StepsDisplay()
-        let samples = try StudentSamples(
-            export, configuration: configuration,
+        let samples = try SampledImages(
+            sampler(folder, configuration), configuration: configuration,
             labels: (0..<count).map { asked[$0 % asked.count] },
-            seed: seed ?? configuration.run.seed, batch: configuration.evaluate.batch
+            seed: seed ?? configuration.run.seed
         ) { display.show("images", step: $0, of: count) }
         display.finish()
         switch format {
@@ -211,11 +210,19 @@ struct SampleCommand: ParsableCommand {
         print("\(output): \(counted(count, "picture")) by \(path)")
     }
 
-    /// The student's weights that the options choose.
+    /// The weights that the options choose.
     private func export(_ folder: RunFolder, _ configuration: RunConfiguration) throws -> WeightsExport {
-        try WeightsExport(
-            folder.checkpoint(of: .student, step: step, configuration), role: .student, values: values?.exported,
+        let role: ExportedRole = prompts.teacher ? .teacher : .student
+        return try WeightsExport(
+            folder.checkpoint(of: role, step: step, configuration), role: role, values: values?.exported,
             configuration: configuration)
+    }
+
+    private func sampler(_ folder: RunFolder, _ configuration: RunConfiguration) throws -> RunSampler {
+        guard prompts.teacher, configuration.teacher.isGiven, !choosesWeights else {
+            return try RunSampler(export(folder, configuration), configuration: configuration)
+        }
+        return try RunSampler(givenTeacherOf: configuration)
     }
 
     private func writeArrays(_ folder: RunFolder, _ configuration: RunConfiguration) throws {
@@ -224,12 +231,11 @@ struct SampleCommand: ParsableCommand {
         }
         let output = try outputPath(of: configuration.run.name, as: .h5)
         try configuration.checkIsNoInput(output)
-        Threads.count = configuration.launch.threadsOfAllRanks
-        let export = try export(folder, configuration)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
         let count = images ?? 1000
         var display = StepsDisplay()
-        let samples = try StudentArrays(
-            export, configuration: configuration, count: count, conditions: conditions?.values,
+        let samples = try SampledArrays(
+            sampler(folder, configuration), configuration: configuration, count: count, conditions: conditions?.values,
             seed: seed ?? configuration.run.seed
         ) { display.show("examples", step: $0, of: count) }
         display.finish()

@@ -30,19 +30,35 @@ extension ArrayKind {
         guard stage.isLead else { return }
 
         let observables = try observables(of: source)
-        func observed(_ values: [Float], _ conditions: [[Float]]) -> ObservedExamples {
-            ObservedExamples(
-                observables: conditions.enumerated().map { index, conditions in
-                    let example = transform.decoded(
-                        Array(values[index * transform.width..<(index + 1) * transform.width]), conditions: conditions,
-                        sigmaData: Float(configuration.network.sigmaData))
-                    return observables.values(example, conditions: conditions)
-                }, conditions: conditions, encodedConditions: conditions.map(transform.encoded(conditions:)))
+        func decoded(_ values: [Float], _ conditions: [[Float]]) -> [[Float]] {
+            conditions.enumerated().map { index, conditions in
+                transform.decoded(
+                    Array(values[index * transform.width..<(index + 1) * transform.width]), conditions: conditions,
+                    sigmaData: Float(configuration.network.sigmaData))
+            }
         }
-        let data = observed(heldOut.pixels, conditions)
+        let calorimeter = try configuration.data.openCalorimeter()
+        let comparison = calorimeter.map {
+            ShowerComparison(
+                $0, data: decoded(heldOut.pixels, conditions), energies: conditions.map { $0[0] },
+                seed: configuration.run.seed)
+        }
+        func observed(
+            _ values: [Float], _ conditions: [[Float]]
+        ) -> (examples: ObservedExamples, showers: ShowerComparison.Showers?) {
+            let examples = decoded(values, conditions)
+            return (
+                ObservedExamples(
+                    observables: zip(examples, conditions).map(observables.values), conditions: conditions,
+                    encodedConditions: conditions.map(transform.encoded(conditions:))),
+                comparison?.showers(examples, energies: conditions.map { $0[0] })
+            )
+        }
+        let data = observed(heldOut.pixels, conditions).examples
         let learnt = try prepared(split.training)
-        let others = observed(learnt.examples.pixels, learnt.conditions)
-        let (teacher, student) = (observed(drawn.teacher, conditions), observed(drawn.student, conditions))
+        let (others, otherShowers) = observed(learnt.examples.pixels, learnt.conditions)
+        let (teacher, teacherShowers) = observed(drawn.teacher, conditions)
+        let (student, studentShowers) = observed(drawn.student, conditions)
         let seed = configuration.run.seed
         let real =
             count < TwoSampleClassifier.fewestExamples
@@ -59,13 +75,19 @@ extension ArrayKind {
                 networkCalls: networkCalls, frechetDistance: try distance(examples),
                 certificate: real?.certificate(of: examples))
         }
-        let result = ArrayResult(
+        var result = ArrayResult(
             teacher: try measure(teacher, networkCalls: stage.generators.teacherSampler.networkCalls),
             student: try measure(student, networkCalls: stage.generators.studentSampler.networkCalls),
             frechetDistanceOfData: try distance(others),
             studentAgainstTeacher: real == nil
                 ? nil : TwoSampleClassifier.separability(teacher.rows, student.rows, seed: seed),
             examples: count, seed: seed, note: noteOnFigures(observables, count: source.count) ?? "")
+        if let comparison, let teacherShowers, let studentShowers, let otherShowers {
+            let sets = ["teacher": teacherShowers, "student": studentShowers, "other_data": otherShowers]
+            if count >= ShowerComparison.fewestShowers { result.challenge = try sets.mapValues(comparison.figures) }
+            return try stage.finish(
+                result, distributions: comparison.plots([("student", studentShowers), ("teacher", teacherShowers)]))
+        }
         try stage.finish(
             result,
             histograms: observables.names.indices.map { index in

@@ -34,13 +34,14 @@ package struct ArrayKind: DataKind {
                 ? nil : "needs the energy of each particle; name its array in data.conditions"
         },
         rule("network.type", ["data.source", "data.transform"]) {
-            $0.network.backbone != .mlp && $0.data.transform.dividesEnergy
-                ? "\($0.network.backbone.rawValue) does not go with data.transform \($0.data.transform.rawValue); use mlp"
+            $0.network.seesArraysAsImages && $0.data.transform.dividesEnergy
+                ? "\($0.network.backbone.rawValue) does not go with data.transform \($0.data.transform.rawValue); use mlp or dit"
                 : nil
         },
         ConfigurationRelation("data.periodicAxis", ["data.source", "network.type"]) {
             $0.network.periodicAxis > 0 && $0.network.arraySizes.isEmpty
-                ? "is for arrays that a U-Net reads; set network.type to adm or ddpmpp, or leave it out" : nil
+                ? "is for arrays that a U-Net or a transformer reads; set network.type to adm, ddpmpp or dit, or leave it out"
+                : nil
         },
     ]
 
@@ -64,12 +65,16 @@ package struct ArrayKind: DataKind {
         }
         var key = "data.calorimeter"
         do throws(DatasetError) {
-            let parts = try data.openCalorimeter()?.layers.map(\.cellCount) ?? []
+            let calorimeter = try data.openCalorimeter()
+            let parts = calorimeter?.layers.map(\.cellCount) ?? []
             key = "data.source"
             let arrays = try data.openArrays()
             let sizes = Array(arrays.values.sizes.dropFirst())
             configuration.network.imageChannels = ArrayTransform.width(data.transform, sizes: sizes, parts: parts)
-            setNetwork(of: &configuration, sizes: sizes, conditionCount: arrays.conditionWidth)
+            // Files of showers have the cells in one row.
+            let grid = configuration.network.backbone.family.readsArrays ? calorimeter?.grid : nil
+            let axes = grid.flatMap { $0.reduce(1, *) == sizes.reduce(1, *) ? $0 : nil }
+            setNetwork(of: &configuration, sizes: axes ?? sizes, conditionCount: arrays.conditionWidth)
         } catch {
             throw .unusableFile(key: key, reason: "\(error)", status: error.exitStatus)
         }

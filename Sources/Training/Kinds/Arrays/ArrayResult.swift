@@ -33,6 +33,8 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     package let examples: Int
     /// The seed of the generated examples.
     package let seed: UInt64
+    /// The CaloChallenge's figures of `teacher`, `student` and `other_data`; only for enough showers of a calorimeter.
+    package var challenge: [String: ChallengeFigures]?
     /// Says which figures need more examples; empty if none do.
     private var note = ""
 
@@ -49,6 +51,7 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
         case teacher, student, examples, seed
         case frechetDistanceOfData = "frechet_distance_of_data"
         case studentAgainstTeacher = "student_against_teacher"
+        case challenge = "calochallenge"
     }
 }
 
@@ -66,12 +69,13 @@ extension ArrayResult {
             [
                 name, NumberText.count(generator.networkCalls), figure(generator.frechetDistance),
                 share(generator.certificate?.separability.auc),
-            ]
+            ] + (challenge?[name]?.cells ?? [])
         }
         return EvaluationSummary(
             table: [
-                ["", "network calls", "Fréchet distance", "AUC"],
-                ["other data", "", figure(frechetDistanceOfData), share(student.certificate?.noiseFloor.auc)],
+                ["", "network calls", "Fréchet distance", "AUC"] + (challenge == nil ? [] : ChallengeFigures.titles),
+                ["other data", "", figure(frechetDistanceOfData), share(student.certificate?.noiseFloor.auc)]
+                    + (challenge?["other_data"]?.cells ?? []),
                 row("teacher", teacher),
                 row("student", student),
             ], findings: student.certificate?.findings(on: "example") ?? [], note: note)

@@ -137,12 +137,19 @@ extension ArrayKind {
     private func learntTransform(
         of source: any ExampleSource, mostNumbers: Int = 1 << 23
     ) throws -> ArrayTransform {
-        let indices = sampleIndices(of: source, mostNumbers: mostNumbers)
+        var indices = sampleIndices(of: source, mostNumbers: mostNumbers)
+        if configuration.data.transform == .quantiles {
+            // Tails need more examples than means do, and they would give those away that the evaluation compares with.
+            let heldOut = Set(split(count: source.count).heldOut)
+            indices = sampleIndices(of: source, mostNumbers: 8 * mostNumbers).filter { !heldOut.contains($0) }
+        }
         let (examples, arrays) = (try source.examples(indices), try arrays(of: source))
-        let parts = try configuration.data.openCalorimeter()?.layers.map(\.cellCount) ?? []
+        let layers = try configuration.data.openCalorimeter()?.layers ?? []
         do {
             return try ArrayTransform(
-                configuration.data.transform, sizes: Array(arrays.values.sizes.dropFirst()), parts: parts,
+                configuration.data.transform, sizes: Array(arrays.values.sizes.dropFirst()),
+                parts: layers.map(\.cellCount),
+                rings: layers.map { $0.radii.count - 1 },
                 conditionWidths: arrays.conditions.map(\.width),
                 examples: (0..<examples.count).map { Array(examples.image($0)) }, conditions: examples.numbers)
         } catch {

@@ -5,8 +5,8 @@ package import DMDLibrary
 import DMDModels
 import DMDTensors
 
-/// Examples of a student that was trained on arrays, in the units and the layout of the data.
-package struct StudentArrays {
+/// Arrays of a run's student or teacher, in the units and the layout of the data.
+package struct SampledArrays {
     /// Network calls for one example.
     package let networkCalls: Int
     private let transform: ArrayTransform
@@ -17,18 +17,27 @@ package struct StudentArrays {
     ///
     /// Throws: if the run has not prepared its data, if its files cannot be read, or if the conditions do not fit.
     package init(
-        _ export: WeightsExport, configuration: RunConfiguration, count: Int, conditions given: [Float]? = nil,
+        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions given: [Float]? = nil,
         seed: UInt64,
         report: (Int) -> Void = { _ in }
     ) throws {
         let kind = ArrayKind(configuration)
-        transform = try kind.savedTransform()
-        conditions =
+        let transform = try kind.savedTransform()
+        let conditions =
             try given.map { [[Float]](repeating: $0, count: count) }
             ?? kind.someConditions(count: count, seed: seed)
-        let student = try Student(export.description, export.network(Denoiser(configuration.network).layout))
-        examples = try student.examples(conditions: conditions, seed: seed, progress: report)
-        networkCalls = student.sigmas.count
+        var examples: [[Float]] = []
+        sampler.forEachBatch(of: try transform.condition(conditions), seed: seed) { range, rows in
+            examples += range.map { index in
+                let row = index - range.lowerBound
+                return transform.decoded(
+                    rows.samples(row..<row + 1).elements, conditions: conditions[index],
+                    sigmaData: Float(configuration.network.sigmaData))
+            }
+            report(range.upperBound)
+        }
+        (self.transform, self.conditions, self.examples) = (transform, conditions, examples)
+        networkCalls = sampler.networkCalls
         // npy files have no names for their arrays.
         let values = configuration.data.values
         names = (values.isEmpty ? "examples" : values, configuration.data.conditionNames)

@@ -6,11 +6,11 @@ package import DMDLibrary
 import DMDModels
 package import DMDTensors
 
-/// Images of an exported student.
+/// Images of a run's student or teacher.
 ///
 /// Image i starts from noise number i of the seed, whatever the batch size is. With the run's own seed and the labels
 /// in turn, the first images are the ones that the run evaluated.
-package struct StudentSamples {
+package struct SampledImages {
     /// Values in about -1...1, decoded if the student makes latents. Shape: `[N, H, W, C]`.
     package let images: Tensor
     /// Shape: `[N]`.
@@ -23,35 +23,27 @@ package struct StudentSamples {
 
     /// Makes an image for each label, a batch at a time. After each batch, `report` gets the number of images so far.
     ///
-    /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network. Also throws if the
-    /// autoencoder cannot be read.
+    /// Throws: if the autoencoder cannot be read.
     /// Traps: if there is no label, or one is not in 0..<classes.
     package init(
-        _ export: WeightsExport, configuration: RunConfiguration, labels: [Int], seed: UInt64, batch: Int,
+        _ sampler: RunSampler, configuration: RunConfiguration, labels: [Int], seed: UInt64,
         report: (Int) -> Void = { _ in }
     ) throws {
         let kind = configuration.kind
         self.kind = kind
         let classes = configuration.network.classes
         precondition(!labels.isEmpty && labels.allSatisfy { (0..<classes).contains($0) }, "labels \(labels)")
-        let denoiser = Denoiser(configuration.network)
-        let student = try export.network(denoiser.layout).copied(
-            precision: configuration.precision.onThisProcessor.student)
-        let sampler = StudentSampler(
-            denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
-        var (values, shape) = ([Float](), denoiser.shape(1))
-        let drawing = BatchedDrawing(denoiser, seed: seed, purpose: .evaluationNoise, batch: batch)
-        try drawing.forEachBatch(
-            of: Condition(labels: labels), { sampler.sample(student, condition: $0, noise: $1) }
-        ) { range, images in
+        var (values, shape) = ([Float](), Shape(1, 1, 1, 1))
+        try sampler.forEachBatch(of: Condition(labels: labels), seed: seed) { range, images in
             let pictures = try kind.pictures(of: images)
-            (values, shape) = (values + pictures.elements, pictures.shape)
+            values += pictures.elements
+            shape = pictures.shape
             report(range.upperBound)
         }
         images = Tensor(values, Shape(labels.count, shape[1], shape[2], shape[3]))
         self.labels = labels
         networkCalls = sampler.networkCalls
-        metadata = export.metadata.merging(["seed": String(seed)]) { $1 }
+        metadata = sampler.metadata.merging(["seed": String(seed)]) { $1 }
     }
 
     /// The images as a picture: a row for each label, several rows for a single one, or points in the plane.

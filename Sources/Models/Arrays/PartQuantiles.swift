@@ -1,0 +1,238 @@
+import Foundation
+
+/// The distribution of a part's energy, given that of its whole: of a cell given its layer, for example. It turns the energy
+/// into a standard normal number z of the same rank, and back.
+///
+/// * The part is empty if z is below a limit. So an empty part gets a random z, and nobody has to learn an exact 0.
+/// * Otherwise its *level* v = ln(part / least) / ln(whole / least) is a piecewise linear function of z. `least` is the
+///   smallest energy in the data, so v lies between 0 and 1 for any whole.
+///
+/// Parts with one distribution form a group, such as the cells of a ring. Each group has a curve at each of some knots, and
+/// curves are linear in ln(whole) between them.
+struct PartQuantiles: Sendable, Equatable, Codable {
+    private let least: Float
+    let knots: LogarithmicKnots
+    /// `[groups, knots, Curve.count]`.
+    private let table: PackedFloats
+
+    /// The function from z to the level.
+    struct Curve {
+        /// The limit; the z of the lowest level; the distance from there to the highest; the levels.
+        let numbers: [Float]
+
+        /// Level j is at z = start + width (j / segments)². The steps are short at the start, where most of a rarely hit
+        /// part's energies are.
+        static let segments = 24
+        static let count = 4 + segments
+
+        var limit: Float { numbers[0] }
+        private var start: Float { numbers[1] }
+        private var width: Float { numbers[2] }
+
+        func level(at z: Float) -> Float {
+            let place = min(Self.lastPlace, (max(0, z - start) / width).squareRoot() * Float(Self.segments))
+            let segment = min(Self.segments - 1, Int(place))
+            let (low, high) = (numbers[3 + segment], numbers[4 + segment])
+            return low + (high - low) * (place - Float(segment))
+        }
+
+        func z(ofLevel level: Float) -> Float {
+            let segment = (1..<Self.segments).last { numbers[3 + $0] <= level } ?? 0
+            let (low, high) = (numbers[3 + segment], numbers[4 + segment])
+            let place = min(Self.lastPlace, max(0, Float(segment) + (level - low) / max(high - low, 1e-9)))
+            return max(start + width * pow(place / Float(Self.segments), 2), limit + 1e-4)
+        }
+
+        /// Beyond the highest level, the last segment goes on up to here.
+        static let lastPlace = Float(segments + 3)
+    }
+
+    /// The share of a part's energies that lies below the lowest level or above the highest.
+    private static let tail = 2e-4
+    /// The limit of a part that was never empty. One that always was has the opposite.
+    private static let lowestLimit = -5.0
+    /// Knots with fewer wholes near them get the curve of the next one.
+    private static let fewestWholes = 3.0
+    /// Keeps the level finite in a whole that has the least energy.
+    private static let leastSpan: Float = 1e-3
+
+    /// The energies of a group's parts: for each whole its own energy, and the levels of the parts that are not empty.
+    struct Observations {
+        var partsPerWhole = 1
+        var wholes: [Float] = []
+        var levels: [(level: Float, whole: Int)] = []
+    }
+
+    /// `observe` is called for each group. `range` has the energies of all wholes.
+    init(groups: Int, wholes range: ClosedRange<Float>, least: Float, observe: (_ group: Int) -> Observations) {
+        let knots = LogarithmicKnots(range)
+        (self.least, self.knots) = (least, knots)
+        table = PackedFloats((0..<groups).flatMap { Self.curves(observe($0), knots).joined() })
+    }
+
+    private static func curves(_ observed: Observations, _ knots: LogarithmicKnots) -> [[Float]] {
+        let places = observed.wholes.map(knots.place)
+        var wholes = [Double](repeating: 0, count: knots.count)
+        for (knot, next) in places {
+            wholes[knot] += Double(1 - next)
+            wholes[knot + 1] += Double(next)
+        }
+        // For each knot: the levels, ascending, with the weight of all that are lower.
+        var ranked = [[(level: Float, rank: Double)]](repeating: [], count: knots.count)
+        var hits = wholes.map { _ in 0.0 }
+        for (level, whole) in observed.levels.sorted(by: { $0.level < $1.level }) {
+            let (first, next) = places[whole]
+            for knot in first...first + 1 {
+                let weight = Double(knot == first ? 1 - next : next)
+                guard weight > 0 else { continue }
+                ranked[knot].append((level, hits[knot] + weight / 2))
+                hits[knot] += weight
+            }
+        }
+        let enough = min(fewestWholes, wholes.max() ?? 0)
+        let known = wholes.indices.filter { wholes[$0] >= enough }
+        return wholes.indices.map { knot in
+            let knot = known.min { abs($0 - knot) < abs($1 - knot) } ?? knot
+            return curve(ranked[knot], hits: hits[knot], parts: wholes[knot] * Double(observed.partsPerWhole))
+        }
+    }
+
+    private static func curve(_ ranked: [(level: Float, rank: Double)], hits: Double, parts: Double) -> [Float] {
+        let segments = Curve.segments
+        guard !ranked.isEmpty else {
+            return [Float(-lowestLimit), Float(-lowestLimit), 1] + (0...segments).map { Float($0) / Float(segments) }
+        }
+        let share = min(1, hits / parts)
+        let limit = max(lowestLimit, -NormalDistribution.quantile(min(share, 1 - 1e-9)))
+        let start = max(limit, NormalDistribution.quantile(tail))
+        let width = -NormalDistribution.quantile(share * tail) - start
+        var (levels, next) = ([Float](), 0)
+        for index in 0...segments {
+            let z = start + width * pow(Double(index) / Double(segments), 2)
+            let rank = hits * (1 - NormalDistribution.share(below: -z) / share)
+            while next < ranked.count - 1, ranked[next].rank < rank { next += 1 }
+            let (low, high) = (ranked[max(0, next - 1)], ranked[next])
+            let between = high.rank > low.rank ? min(1, max(0, (rank - low.rank) / (high.rank - low.rank))) : 0
+            // The curve must rise, or it has no inverse.
+            levels.append(
+                max(low.level + (high.level - low.level) * Float(between), (levels.last ?? -.infinity) + 1e-6))
+        }
+        return [Float(limit), Float(start), Float(width)] + levels
+    }
+
+    func curve(ofGroup group: Int, whole: Float) -> Curve {
+        let (knot, next) = knots.place(max(whole, least))
+        let (first, numbers) = ((group * knots.count + knot) * Curve.count, table.numbers)
+        return Curve(
+            numbers: (first..<first + Curve.count).map {
+                numbers[$0] + (numbers[$0 + Curve.count] - numbers[$0]) * next
+            })
+    }
+
+    /// ln(whole / least), by which levels are divided.
+    static func span(of whole: Float, least: Float) -> Float { max(leastSpan, log(max(whole, least) / least)) }
+
+    /// False in a damaged file.
+    func fits(groups: Int) -> Bool {
+        knots.areValid && table.numbers.count == groups * knots.count * Curve.count && least > 0
+    }
+
+    /// The curves as operations that other programs do: how far each z is above its limit, and the energy that it stands for
+    /// if the part is not empty. Each part has a group, and the place of its whole.
+    func energies(
+        _ z: StudentGraph.Value, groups: [Int], wholes: StudentGraph.Value, owners: [Int], _ graph: inout StudentGraph
+    ) -> (margins: StudentGraph.Value, energies: StudentGraph.Value) {
+        let wholes = graph(.maximum, wholes, least)
+        let spans = graph(.maximum, graph(.logarithm, graph(.divide, wholes, least)), Self.leastSpan)
+        let place = knots.place(wholes, &graph)
+        let next = graph.picked(place.next, owners)
+        let firsts = graph(
+            .add, graph.picked(graph(.multiply, place.knot, Float(Curve.count)), owners),
+            graph.constant(groups.map { Float($0 * knots.count * Curve.count) }))
+        let table = graph.constant(table.numbers)
+        func number(_ offset: Int, after firsts: StudentGraph.Value) -> StudentGraph.Value {
+            let low = graph.entries(table, at: graph(.add, firsts, Float(offset)))
+            let high = graph.entries(table, at: graph(.add, firsts, Float(offset + Curve.count)))
+            return graph.between(low, high, next)
+        }
+        let distance = graph(.maximum, graph(.subtract, z, number(1, after: firsts)), 0)
+        let root = graph(.squareRoot, graph(.divide, distance, number(2, after: firsts)))
+        let position = graph(.minimum, graph(.multiply, root, Float(Curve.segments)), Curve.lastPlace)
+        let segment = graph(.minimum, graph(.floor, position), Float(Curve.segments - 1))
+        let levels = graph(.add, firsts, segment)
+        let level = graph.between(
+            number(3, after: levels), number(4, after: levels), graph(.subtract, position, segment))
+        let factor = graph(.exponential, graph(.multiply, level, graph.picked(spans, owners)))
+        return (graph(.subtract, z, number(0, after: firsts)), graph(.multiply, factor, least))
+    }
+}
+
+/// Energies that are evenly spaced in their logarithm. There are at least two.
+struct LogarithmicKnots: Sendable, Equatable, Codable {
+    let count: Int
+    /// The logarithm of the first energy, and the distance between two.
+    private let first: Float, step: Float
+
+    private static let usualStep: Float = 0.6
+    private static let counts = 2...48
+
+    init(_ range: ClosedRange<Float>) {
+        first = log(range.lowerBound)
+        let length = max(log(range.upperBound) - first, Self.usualStep)
+        count = min(Self.counts.upperBound, Int((length / Self.usualStep).rounded(.up)) + 1)
+        step = length / Float(count - 1)
+    }
+
+    var areValid: Bool { Self.counts.contains(count) && step > 0 }
+
+    /// The knot before an energy, and the weight of the next one. Outside the knots, the nearest has all weight.
+    func place(_ energy: Float) -> (knot: Int, next: Float) {
+        let place = min(Float(count - 1), max(0, (log(energy) - first) / step))
+        let knot = min(count - 2, Int(place))
+        return (knot, place - Float(knot))
+    }
+
+    func place(
+        _ energies: StudentGraph.Value, _ graph: inout StudentGraph
+    ) -> (knot: StudentGraph.Value, next: StudentGraph.Value) {
+        let steps = graph(.divide, graph(.subtract, graph(.logarithm, energies), first), step)
+        let place = graph(.minimum, graph(.maximum, steps, 0), Float(count - 1))
+        let knot = graph(.minimum, graph(.floor, place), Float(count - 2))
+        return (knot, graph(.subtract, place, knot))
+    }
+}
+
+/// Numbers that JSON has as the Base64 of their bytes, which is a third as long and quick to read.
+struct PackedFloats: Sendable, Equatable, Codable {
+    let numbers: [Float]
+
+    init(_ numbers: [Float]) { self.numbers = numbers }
+
+    init(from decoder: any Decoder) throws {
+        numbers = try decoder.singleValueContainer().decode(Data.self).withUnsafeBytes { bytes in
+            (0..<bytes.count / 4).map { bytes.loadUnaligned(fromByteOffset: 4 * $0, as: Float.self) }
+        }
+    }
+
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        try container.encode(numbers.withUnsafeBytes { Data($0) })
+    }
+}
+
+enum NormalDistribution {
+    /// Φ(z).
+    static func share(below z: Double) -> Double { erfc(-z / 2.0.squareRoot()) / 2 }
+
+    /// Φ⁻¹(share), by Newton's method on ln Φ. That is concave, so the steps from below never overshoot.
+    static func quantile(_ share: Double) -> Double {
+        if share > 0.5 { return -quantile(1 - share) }
+        let wanted = log(max(share, 1e-15))
+        var z = -(-2 * wanted).squareRoot()
+        for _ in 0..<5 {
+            let below = Self.share(below: z)
+            z += (wanted - log(below)) * below * (2 * .pi).squareRoot() * exp(z * z / 2)
+        }
+        return z
+    }
+}

@@ -1,0 +1,267 @@
+import DMDTensors
+import Glibc
+
+/// A shower as standard normal numbers, by three steps of ``PartQuantiles``: the visible energy given the particle's, each
+/// layer given the visible energy, each cell given its layer. The numbers of the first two steps come first, and are
+/// decorrelated.
+///
+/// Independent normal numbers therefore already make showers with the right profiles, spectrum and share of empty cells. A
+/// network only learns how the numbers depend on each other.
+package struct ShowerQuantiles: Sendable, Equatable, Codable {
+    /// The cells of each layer, and the rings that they form. The ring runs fastest.
+    private let cellCounts: [Int], ringCounts: [Int]
+    /// The smallest energy of a cell in the data.
+    private let least: Float
+    private let total: PartQuantiles, layers: PartQuantiles, cells: PartQuantiles
+    /// For each knot of `total`, Cholesky's factor of the covariance of the first numbers: `[knots, 1 + layers, 1 + layers]`.
+    private let factors: PackedFloats
+
+    /// The covariance is drawn towards the identity as much as by this many showers.
+    private static let priorCount = 5.0
+
+    /// Learns from showers, and the energies of their particles. Some cell must be above 0, and all energies.
+    init(_ showers: [[Float]], energies: [Float], cellCounts: [Int], ringCounts: [Int], least: Float) {
+        (self.cellCounts, self.ringCounts, self.least) = (cellCounts, ringCounts, least)
+        let ranges = Self.ranges(cellCounts)
+        let sums = showers.map { shower in ranges.map { shower[$0].reduce(0, +) } }
+        let totals = sums.map { $0.reduce(0, +) }
+        func range(_ wholes: some Sequence<Float>) -> ClosedRange<Float> {
+            let positive = wholes.filter { $0 > 0 }.map { max($0, least) }
+            return (positive.min() ?? least)...(positive.max() ?? least)
+        }
+        /// `part` gives the energy of one of a shower's `count` parts.
+        func observe(
+            _ wholes: [Float], count: Int = 1, divides: Bool = true, _ part: (_ shower: Int, _ part: Int) -> Float
+        ) -> PartQuantiles.Observations {
+            var observed = PartQuantiles.Observations(partsPerWhole: count)
+            for (shower, whole) in wholes.enumerated() where whole > 0 {
+                for index in 0..<count where part(shower, index) > 0 {
+                    // Multiples of the golden ratio are spread evenly.
+                    let chance = Float((Double(shower) * 0.618_033_988_75).truncatingRemainder(dividingBy: 1))
+                    let level = Self.level(part(shower, index), of: whole, least: least, chance: divides ? chance : nil)
+                    observed.levels.append((level, observed.wholes.count))
+                }
+                observed.wholes.append(max(whole, least))
+            }
+            return observed
+        }
+        let total = PartQuantiles(groups: 1, wholes: range(energies), least: least) { _ in
+            observe(energies, divides: false) { shower, _ in totals[shower] }
+        }
+        let layers = PartQuantiles(groups: ranges.count, wholes: range(totals), least: least) { layer in
+            observe(totals) { shower, _ in sums[shower][layer] }
+        }
+        let rings = ringCounts.enumerated().flatMap { layer, count in (0..<count).map { (layer, $0) } }
+        cells = PartQuantiles(groups: rings.count, wholes: range(sums.joined()), least: least) { group in
+            let (layer, ring) = rings[group]
+            return observe(sums.map { $0[layer] }, count: cellCounts[layer] / ringCounts[layer]) { shower, angle in
+                showers[shower][ranges[layer].lowerBound + angle * ringCounts[layer] + ring]
+            }
+        }
+        (self.total, self.layers) = (total, layers)
+        let rows = zip(sums, energies).map { sums, energy in
+            let noise = Self.noise(count: 1 + sums.count, sums: sums, energy: energy)
+            return Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
+        }
+        factors = PackedFloats(Self.factors(rows, at: energies.map { total.knots.place(max($0, least)) }, total.knots))
+    }
+
+    private static func ranges(_ counts: [Int]) -> [Range<Int>] {
+        counts.reduce(into: []) { ranges, count in
+            let first = ranges.last?.upperBound ?? 0
+            ranges.append(first..<first + count)
+        }
+    }
+
+    private static func factors(_ rows: [[Float]], at places: [(knot: Int, next: Float)], _ knots: LogarithmicKnots)
+        -> [Float]
+    {
+        let order = rows[0].count
+        return (0..<knots.count).flatMap { knot in
+            var (matrix, count) = ([Double](repeating: 0, count: order * order), priorCount)
+            for index in 0..<order { matrix[index * (order + 1)] = priorCount }
+            for (row, place) in zip(rows, places) where place.knot == knot || place.knot == knot - 1 {
+                let weight = Double(place.knot == knot ? 1 - place.next : place.next)
+                count += weight
+                for i in 0..<order { for j in 0...i { matrix[i * order + j] += weight * Double(row[i] * row[j]) } }
+            }
+            for i in 0..<order {
+                for j in 0...i {
+                    let rest = (0..<j).reduce(matrix[i * order + j] / count) {
+                        $0 - matrix[i * order + $1] * matrix[j * order + $1]
+                    }
+                    matrix[i * order + j] = i == j ? rest.squareRoot() : rest / matrix[j * (order + 1)]
+                }
+            }
+            return matrix.map { Float($0) }
+        }
+    }
+
+    /// The numbers before those of the cells.
+    var order: Int { 1 + cellCounts.count }
+    /// The numbers of a shower.
+    var width: Int { order + cellCounts.reduce(0, +) }
+
+    private func factor(at energy: Float) -> [Float] {
+        let (knot, next) = total.knots.place(max(energy, least))
+        let (size, numbers) = (order * order, factors.numbers)
+        return (knot * size..<(knot + 1) * size).map { numbers[$0] + (numbers[$0 + size] - numbers[$0]) * next }
+    }
+
+    /// The curve of each ring of a layer.
+    private func curves(ofLayer layer: Int, energy: Float) -> [PartQuantiles.Curve] {
+        let first = ringCounts[..<layer].reduce(0, +)
+        return (0..<ringCounts[layer]).map { cells.curve(ofGroup: first + $0, whole: energy) }
+    }
+
+    /// False in a damaged file.
+    func fits(width: Int) -> Bool {
+        cellCounts.count == ringCounts.count
+            && zip(cellCounts, ringCounts).allSatisfy { 1...width ~= $0 && 1...$0 ~= $1 && $0.isMultiple(of: $1) }
+            && self.width == width && least > 0 && total.fits(groups: 1) && layers.fits(groups: cellCounts.count)
+            && cells.fits(groups: ringCounts.reduce(0, +)) && factors.numbers.count == total.knots.count * order * order
+    }
+}
+
+// MARK: - From a shower to numbers
+
+extension ShowerQuantiles {
+    /// Empty parts get random numbers, always the same for a shower.
+    func encoded(_ shower: [Float], energy: Float) -> [Float] {
+        let ranges = Self.ranges(cellCounts)
+        let sums = ranges.map { shower[$0].reduce(0, +) }
+        let noise = Self.noise(count: width, sums: sums, energy: energy)
+        var numbers = Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
+        let factor = factor(at: energy)
+        for i in 0..<order {
+            numbers[i] =
+                (0..<i).reduce(numbers[i]) { $0 - factor[i * order + $1] * numbers[$1] } / factor[i * (order + 1)]
+        }
+        for (layer, range) in ranges.enumerated() {
+            let curves = curves(ofLayer: layer, energy: sums[layer])
+            for (place, cell) in range.enumerated() {
+                numbers.append(
+                    Self.z(
+                        shower[cell], of: sums[layer], curves[place % curves.count], least, noise: noise[order + cell]))
+            }
+        }
+        return numbers
+    }
+
+    private static func noise(count: Int, sums: [Float], energy: Float) -> [Float] {
+        let seed = UInt64(energy.bitPattern) << 32 | UInt64(sums.reduce(0, +).bitPattern)
+        return RandomStream(seed: seed, purpose: .latentNoise).normal(Shape(1, count), step: 0, firstSample: 0).elements
+    }
+
+    /// Those of the visible energy and of the layers, still correlated.
+    private static func firstNumbers(
+        _ sums: [Float], energy: Float, _ noise: [Float], _ total: PartQuantiles, _ layers: PartQuantiles, least: Float
+    ) -> [Float] {
+        let visible = sums.reduce(0, +)
+        return [z(visible, of: energy, total.curve(ofGroup: 0, whole: energy), least, noise: noise[0], divides: false)]
+            + sums.indices.map {
+                z(sums[$0], of: visible, layers.curve(ofGroup: $0, whole: visible), least, noise: noise[1 + $0])
+            }
+    }
+
+    /// `divides` is true if the parts add up to the whole.
+    private static func z(
+        _ part: Float, of whole: Float, _ curve: PartQuantiles.Curve, _ least: Float, noise: Float, divides: Bool = true
+    ) -> Float {
+        if whole == 0 || part == 0 && noise < curve.limit { return noise }
+        let above = NormalDistribution.share(below: Double(-noise))
+        if part > 0 {
+            return curve.z(ofLevel: level(part, of: whole, least: least, chance: divides ? Float(above) : nil))
+        }
+        // The rank of the noise above the limit becomes a rank below it.
+        let empty = NormalDistribution.share(below: Double(curve.limit))
+        return min(Float(NormalDistribution.quantile(empty * min(1, above / (1 - empty)))), curve.limit - 1e-4)
+    }
+
+    /// Many parts have all of their whole. `chance`, uniform in 0...1, spreads their levels, so that their z are spread too.
+    private static func level(_ part: Float, of whole: Float, least: Float, chance: Float?) -> Float {
+        if let chance, part >= whole { return 1 + 0.05 * chance }
+        return log(part / least) / PartQuantiles.span(of: whole, least: least)
+    }
+}
+
+// MARK: - From numbers to a shower
+
+extension ShowerQuantiles {
+    func decoded(_ numbers: [Float], energy: Float) -> [Float] {
+        let factor = factor(at: energy)
+        let first = (0..<order).map { i in (0...i).reduce(0) { $0 + factor[i * order + $1] * numbers[$1] } }
+        let curve = total.curve(ofGroup: 0, whole: energy)
+        let visible =
+            first[0] < curve.limit
+            ? 0 : least * exp(curve.level(at: first[0]) * PartQuantiles.span(of: energy, least: least))
+        let sums = divided(visible, first[1...], cellCounts.indices.map { layers.curve(ofGroup: $0, whole: visible) })
+        return Self.ranges(cellCounts).enumerated().flatMap { layer, range in
+            divided(
+                sums[layer], numbers[order + range.lowerBound..<order + range.upperBound],
+                curves(ofLayer: layer, energy: sums[layer]))
+        }
+    }
+
+    /// The parts of a whole, scaled so that they add up to it. The curves take turns.
+    ///
+    /// If all parts would be empty, the one that is nearest to its limit is not. Parts that the scaling takes below the least
+    /// energy give theirs to the others.
+    private func divided(_ whole: Float, _ z: ArraySlice<Float>, _ curves: [PartQuantiles.Curve]) -> [Float] {
+        guard whole > 0 else { return z.map { _ in 0 } }
+        let margins = z.enumerated().map { $1 - curves[$0 % curves.count].limit }
+        let (lowest, span) = (min(0, margins.max() ?? 0), PartQuantiles.span(of: whole, least: least))
+        func filled(_ parts: [Float]) -> [Float] {
+            let factor = whole / parts.reduce(0, +)
+            return parts.map { $0 * factor }
+        }
+        let parts = filled(
+            z.enumerated().map {
+                margins[$0] < lowest ? 0 : least * exp(curves[$0 % curves.count].level(at: $1) * span)
+            })
+        let smallest = min(least, parts.max() ?? 0)
+        return filled(parts.map { $0 < smallest ? 0 : $0 })
+    }
+
+    /// ``decoded(_:energy:)`` as operations that other programs do.
+    func decoded(
+        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
+    ) -> StudentGraph.Value {
+        let (knot, next) = total.knots.place(graph(.maximum, energy, least), &graph)
+        let (size, table) = (order * order, graph.constant(factors.numbers))
+        let places = graph(.add, graph(.multiply, knot, Float(size)), graph.constant((0..<size).map { Float($0) }))
+        let factor = graph.between(
+            graph.entries(table, at: places), graph.entries(table, at: graph(.add, places, Float(size))), next)
+        let first = graph.reduced(
+            .sum, graph(.multiply, factor, graph.repeated(graph.part(numbers, 0..<order), each: 1, times: order)),
+            length: order)
+        let found = total.energies(graph.part(first, 0..<1), groups: [0], wholes: energy, owners: [0], &graph)
+        let visible = graph(.multiply, graph(.step, found.margins), found.energies)
+        let sums = divided(
+            visible, graph.part(first, 1..<order), layers, groups: Array(cellCounts.indices),
+            counts: [cellCounts.count],
+            &graph)
+        let groups = zip(Self.ranges(ringCounts), cellCounts).flatMap { rings, count in
+            (0..<count).map { rings.lowerBound + $0 % rings.count }
+        }
+        return divided(sums, graph.part(numbers, order..<width), cells, groups: groups, counts: cellCounts, &graph)
+    }
+
+    /// `counts` has the number of parts in each whole.
+    private func divided(
+        _ wholes: StudentGraph.Value, _ z: StudentGraph.Value, _ quantiles: PartQuantiles, groups: [Int], counts: [Int],
+        _ graph: inout StudentGraph
+    ) -> StudentGraph.Value {
+        let owners = counts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
+        let (margins, energies) = quantiles.energies(z, groups: groups, wholes: wholes, owners: owners, &graph)
+        /// Keeps the parts whose key reaches the limit, or else the largest of their whole, and scales them.
+        func filled(_ parts: StudentGraph.Value, keys: StudentGraph.Value, limit: Float) -> StudentGraph.Value {
+            let limits = graph(.minimum, graph.reduced(.maximum, keys, lengths: counts), limit)
+            let kept = graph(.multiply, parts, graph(.step, graph(.subtract, keys, graph.picked(limits, owners))))
+            let sums = graph(.maximum, graph.reduced(.sum, kept, lengths: counts), .leastNormalMagnitude)
+            return graph(.multiply, kept, graph.picked(graph(.divide, wholes, sums), owners))
+        }
+        let parts = filled(energies, keys: margins, limit: 0)
+        return filled(parts, keys: parts, limit: least)
+    }
+}

@@ -1,0 +1,55 @@
+import DMDDiffusion
+package import DMDTensors
+
+extension StudentGraph {
+    /// Describes a student. Returns nil if its network is a U-Net.
+    ///
+    /// The inputs are `conditions`, in the units of the data, and `noise` with numbers of the standard normal
+    /// distribution. Each further call of the student has one more, `noise1` and so on. For Geant4's example Par04, all
+    /// are one input, as ``Par04Mesh`` says.
+    package init?(
+        _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
+        for mesh: Par04Mesh? = nil
+    ) {
+        self.init()
+        let denoiser = Denoiser(network)
+        let noiseCount = sigmas.count * transform.width
+        let input = mesh.map { _ in self.input("input", count: noiseCount + Par04Mesh.conditionCount) }
+        let conditions =
+            input.map {
+                self(.multiply, part($0, noiseCount..<noiseCount + 1), constant(Par04Mesh.largestEnergy))
+            } ?? self.input("conditions", count: transform.conditionCount)
+        let known = transform.encodedConditions(conditions, &self)
+        var examples: Value?
+        for (call, sigma) in sigmas.enumerated() {
+            let noise =
+                input.map { part($0, call * transform.width..<(call + 1) * transform.width) }
+                ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.width)
+            let scaled = self(.multiply, noise, call == 0 ? denoiser.preconditioning.start(sigma) : sigma)
+            let x = examples.map { self(.add, $0, scaled) } ?? scaled
+            guard let denoised = denoised(x, sigma, known, denoiser, weights) else { return nil }
+            examples = denoised
+        }
+        guard let examples else { return nil }
+        let decoded = transform.decoded(examples, conditions, sigmaData: Float(network.sigmaData), &self)
+        if let mesh { _ = picked(self(.divide, decoded, conditions), mesh.places) }
+    }
+
+    /// D(x; s) = c_skip x + c_out F(c_in x; c_noise), see ``Preconditioning``.
+    private mutating func denoised(
+        _ x: Value, _ sigma: Float, _ conditions: Value?, _ denoiser: Denoiser, _ weights: NetworkWeights
+    ) -> Value? {
+        let preconditioning = denoiser.preconditioning
+        let input = self(.multiply, x, constant(preconditioning.input(sigma)))
+        let noiseLevel = preconditioning.conditioning(sigma)
+        // The files of an `mlp` keep the bytes that released versions wrote.
+        let mlp = denoiser.backbone as? TimeConditionedMLP
+        guard
+            let output = mlp?.output(input, noiseLevel: noiseLevel, conditions: conditions, weights, &self)
+                ?? traced(denoiser.backbone, input, noiseLevel: noiseLevel, conditions: conditions, weights)
+        else { return nil }
+        return self(
+            .add, self(.multiply, x, constant(preconditioning.skip(sigma))),
+            self(.multiply, output, constant(preconditioning.output(sigma))))
+    }
+}

@@ -1,0 +1,197 @@
+import DMDDevices
+import DMDDiffusion
+import DMDKernels
+import DMDTensors
+
+extension StudentGraph {
+    /// A network's output for one example, translated from the program that its kernels write for devices. Nil if that has
+    /// operations which a graph lacks, such as convolutions.
+    ///
+    /// `conditions` are the example's numbers; nil if the network knows none.
+    mutating func traced(
+        _ network: any Backbone, _ x: Value, noiseLevel: Float, conditions: Value?, _ weights: NetworkWeights
+    ) -> Value? {
+        // The host puts the conditions into arrays of its own. Marks show where they have gone.
+        let marks = (0..<(conditions?.count ?? 0)).map { Float(bitPattern: Translation.firstMark + UInt32($0)) }
+        let (memory, copy) = (TracedMemory(), weights.copied(precision: .float32))
+        var result: TracedMemory.Value?
+        DryRun.trace(into: memory) {
+            let input = Tensor(uninitialized: Shape(1, 1, 1, x.count))
+            _ = memory.argument(input.pointer, input.shape.list)
+            let output = network(
+                Variable(input), conditioning: [noiseLevel], condition: Condition(labels: [nil], numbers: [marks]),
+                .frozen(copy))
+            withExtendedLifetime(output) { result = memory.read(output.value.pointer, [x.count]) }
+            // Packed weights belong to the dry run.
+            copy.update { _ in }
+        }
+        guard let result else { return nil }
+        var translation = Translation(graph: self, input: x)
+        for argument in memory.arguments { translation.add(argument, conditions: conditions) }
+        for step in memory.module.steps(neededFor: result) where !step.name.isEmpty {
+            guard translation.add(step) else { return nil }
+        }
+        let output = translation.value(result)
+        self = translation.graph
+        return output
+    }
+}
+
+/// Turns the steps of a program into operations of a graph. A graph's values are flat, so shapes become lists of places.
+private struct Translation {
+    private typealias Traced = StableHLOModule.Value
+
+    private enum Content {
+        /// A single number stands for an array of equal ones.
+        case numbers([Float])
+        case value(StudentGraph.Value)
+    }
+
+    /// A NaN that no computation makes.
+    static let firstMark: UInt32 = 0x7FD0_0000
+
+    private(set) var graph: StudentGraph
+    private let input: StudentGraph.Value
+    private var contents: [Int: Content] = [:]
+
+    init(graph: StudentGraph, input: StudentGraph.Value) { (self.graph, self.input) = (graph, input) }
+
+    private static let functions: [String: StudentGraph.Function] = [
+        "exponential": .exponential, "log": .logarithm, "logistic": .logistic, "sqrt": .squareRoot,
+    ]
+    private static let arithmetic: [String: StudentGraph.Arithmetic] = [
+        "add": .add, "subtract": .subtract, "multiply": .multiply, "divide": .divide, "minimum": .minimum,
+        "maximum": .maximum,
+    ]
+
+    /// The argument without a content is the network's input. The others are weights, or numbers of the host.
+    mutating func add(_ argument: TracedMemory.Argument, conditions: StudentGraph.Value?) {
+        guard let numbers = argument.bytes?.withUnsafeBytes({ Array($0.bindMemory(to: Float.self)) }) else {
+            return contents[argument.value.id] = .value(input)
+        }
+        func mark(_ number: Float) -> Int? {
+            let mark = Int(number.bitPattern) - Int(Self.firstMark)
+            return (0..<(conditions?.count ?? 0)).contains(mark) ? mark : nil
+        }
+        guard let conditions, numbers.contains(where: { mark($0) != nil }) else {
+            return contents[argument.value.id] = .numbers(numbers)
+        }
+        let all = graph.joined([conditions, ofEachExample(numbers.map { mark($0) == nil ? $0 : 0 })])
+        contents[argument.value.id] = .value(
+            graph.picked(all, numbers.enumerated().map { mark($1) ?? conditions.count + $0 }))
+    }
+
+    /// Returns false if the step cannot be translated.
+    mutating func add(_ step: StableHLOModule.Step) -> Bool {
+        let (name, operands) = (String(step.name.split(separator: ".")[1]), step.operands)
+        if case .constant(let number) = step.meaning {
+            contents[step.result.id] = .numbers([number])
+        } else if step.result.type.element == .int32 {
+            // Only `gather` reads such numbers, and its meaning has them too.
+            return name == "constant"
+        } else if name == "reshape" {
+            contents[step.result.id] = contents[operands[0].id]
+        } else if let value = computed(step, name) {
+            contents[step.result.id] = .value(value)
+        }
+        return contents[step.result.id] != nil
+    }
+
+    private mutating func computed(_ step: StableHLOModule.Step, _ name: String) -> StudentGraph.Value? {
+        let (operands, shape) = (step.operands, step.result.shape)
+        guard let first = operands.first else { return nil }
+        switch step.meaning {
+        case .none, .constant:
+            if let function = Self.functions[name] { return graph(function, value(first)) }
+            if name == "rsqrt" { return graph(.divide, graph.constant(1), graph(.squareRoot, value(first))) }
+            guard let arithmetic = Self.arithmetic[name] else { return nil }
+            return graph(arithmetic, value(first), value(operands[1], mayBeSingle: true))
+        case .broadcast(let axes):
+            let own = zip(axes, first.shape).filter { $1 > 1 }.map(\.0)
+            let (low, high) = (own.first ?? 0, own.last.map { $0 + 1 } ?? 0)
+            guard shape[low..<high].reduce(1, *) == first.type.count else { return nil }
+            return graph.repeated(value(first), each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
+        case .transpose(let order): return transposed(first, order)
+        case .slice(let start, let strides):
+            let steps = Self.steps(first.shape)
+            return picked(
+                value(first),
+                Self.places(shape, steps: zip(steps, strides).map(*), from: zip(steps, start).map(*).reduce(0, +)))
+        case .concatenate(let axis):
+            let rows = shape[..<axis].reduce(1, *)
+            var (parts, places) = ([StudentGraph.Value](), [[Int]](repeating: [], count: rows))
+            for operand in operands {
+                let (first, length) = (parts.reduce(0) { $0 + $1.count }, operand.type.count / rows)
+                for row in 0..<rows { places[row] += first + row * length..<first + (row + 1) * length }
+                parts.append(numbers(operand).map { ofEachExample($0) } ?? value(operand))
+            }
+            return picked(graph.joined(parts), places.flatMap(\.self))
+        case .gather(let places):
+            return picked(value(first), (0..<shape[0]).flatMap { row in places.map { row * first.shape[1] + Int($0) } })
+        case .reduce(let reduction, let axes):
+            let rows = transposed(first, first.shape.indices.filter { !axes.contains($0) } + axes)
+            return graph.reduced(
+                reduction == .add ? .sum : .maximum, rows, length: first.type.count / step.result.type.count)
+        case .product(let contracting, let batching): return product(first, operands[1], contracting, batching)
+        }
+    }
+
+    private mutating func product(
+        _ a: Traced, _ b: Traced, _ contracting: [[Int]], _ batching: [[Int]]
+    ) -> StudentGraph.Value {
+        let free = [a, b].enumerated().map { side, value in
+            value.shape.indices.filter { !(contracting[side] + batching[side]).contains($0) }
+        }
+        func size(_ value: Traced, _ axes: [Int]) -> Int { axes.reduce(1) { $0 * value.shape[$1] } }
+        let (inner, columns) = (size(a, contracting[0]), size(b, free[1]))
+        let left = transposed(a, batching[0] + free[0] + contracting[0])
+        if batching[0].isEmpty, let weights = numbers(b) {
+            let places = Self.transposition(b.shape, free[1] + contracting[1])
+            return graph.linear(left, weight: Tensor(places.map { weights[$0] }, Shape(columns, inner)), bias: nil)
+        }
+        return graph.product(
+            left, transposed(b, batching[1] + contracting[1] + free[1]), rows: size(a, free[0]), inner: inner,
+            columns: columns)
+    }
+
+    /// All numbers of a value that is the same for each example; nil for others.
+    private func numbers(_ traced: Traced) -> [Float]? {
+        guard case .numbers(let numbers) = contents[traced.id] else { return nil }
+        return numbers.count == 1 ? [Float](repeating: numbers[0], count: traced.type.count) : numbers
+    }
+
+    mutating func value(_ traced: StableHLOModule.Value, mayBeSingle: Bool = false) -> StudentGraph.Value {
+        switch contents[traced.id] {
+        case .value(let value): value
+        case .numbers(let stored): graph.constant(mayBeSingle ? stored : numbers(traced) ?? stored)
+        case nil: preconditionFailure("Translation: value \(traced.id) is used before its step")
+        }
+    }
+
+    /// ONNX joins only values with a row for each example, and constants have a single row.
+    private mutating func ofEachExample(_ numbers: [Float]) -> StudentGraph.Value {
+        graph(.add, graph(.multiply, graph.part(input, 0..<1), 0), graph.constant(numbers))
+    }
+
+    private mutating func picked(_ value: StudentGraph.Value, _ places: [Int]) -> StudentGraph.Value {
+        places.elementsEqual(0..<value.count) ? value : graph.picked(value, places)
+    }
+
+    private mutating func transposed(_ traced: Traced, _ order: [Int]) -> StudentGraph.Value {
+        picked(value(traced), Self.transposition(traced.shape, order))
+    }
+
+    private static func transposition(_ shape: [Int], _ order: [Int]) -> [Int] {
+        places(order.map { shape[$0] }, steps: order.map { steps(shape)[$0] })
+    }
+
+    /// The distance between neighbours along each axis.
+    private static func steps(_ shape: [Int]) -> [Int] { shape.indices.map { shape[($0 + 1)...].reduce(1, *) } }
+
+    /// The places of an array's elements in another one, where they are `steps` apart.
+    private static func places(_ shape: [Int], steps: [Int], from first: Int = 0) -> [Int] {
+        zip(shape, steps).reduce([first]) { places, axis in
+            places.flatMap { place in (0..<axis.0).map { place + $0 * axis.1 } }
+        }
+    }
+}

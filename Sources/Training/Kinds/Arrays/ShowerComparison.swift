@@ -1,0 +1,157 @@
+package import DMDCoordination
+import DMDDatasets
+import DMDEvaluation
+import DMDFiles
+import DMDRuns
+import Glibc
+
+/// The CaloChallenge's figures of some showers against held-out ones: `calochallenge` in `evaluation.json`.
+package struct ChallengeFigures: Codable, Sendable, Equatable {
+    package let aucOfCells: Double, aucOfFeatures: Double
+    @OrNull package var fpd: Double?
+    package let kpd: Double
+    /// The separation power of each histogram, by its title.
+    package let separations: [String: Double]
+
+    private enum CodingKeys: String, CodingKey {
+        case aucOfCells = "auc_cells"
+        case aucOfFeatures = "auc_features"
+        case fpd, kpd, separations
+    }
+
+    static let titles = ["AUC, cells", "AUC, features", "FPD x 10³", "KPD x 10³"]
+
+    var cells: [String] {
+        [aucOfCells, aucOfFeatures].map(NumberText.share)
+            + [fpd, kpd].map { $0.map { NumberText.figure(1000 * $0) } ?? "–" }
+    }
+}
+
+/// Compares showers with held-out ones, as the CaloChallenge does.
+struct ShowerComparison {
+    /// With fewer showers, the classifiers do not learn in the challenge's number of epochs.
+    static let fewestShowers = 1000
+
+    /// Showers in the units of the data.
+    struct Showers {
+        /// What the classifiers read: log10 of the particle's energy, then the cells divided by it, or the features.
+        fileprivate let cells: [[Float]], features: [[Float]]
+        fileprivate let histograms: [Histogram]
+    }
+
+    /// One of the challenge's histograms.
+    private struct Quantity {
+        let title: String
+        /// The layer's place; nil for the whole shower.
+        let layer: Int?
+        let edges: [Double]
+        var isLogarithmic = false
+        /// Nil for the energies of all cells.
+        let value: ((_ layers: [LayerMoments], _ energy: Float) -> Double)?
+    }
+
+    private let observables: ShowerObservables
+    private let calorimeter: Calorimeter
+    private let quantities: [Quantity]
+    private let seed: UInt64
+    private var data = Showers(cells: [], features: [], histograms: [])
+
+    init(_ calorimeter: Calorimeter, data: [[Float]], energies: [Float], seed: UInt64) {
+        (observables, self.calorimeter, self.seed) = (ShowerObservables(calorimeter), calorimeter, seed)
+        let moments = data.map { [observables] in observables.moments(cells: $0[...]) }
+        let hits = data.lazy.joined().filter { $0 > 0 }
+        let (least, most) = (Double(hits.min() ?? 1), Double(hits.max() ?? 1))
+        quantities =
+            [
+                Quantity(title: "visible energy / incident energy", layer: nil, edges: Self.edges(0.5, 1.5)) {
+                    $0.reduce(0) { $0 + $1.energy } / Double($1)
+                },
+                Quantity(
+                    title: "energy of a cell", layer: nil, edges: Self.logarithmicEdges(least, most, count: 50),
+                    isLogarithmic: true, value: nil),
+            ]
+            + calorimeter.layers.enumerated().flatMap { place, layer in
+                Self.quantities(
+                    of: layer, at: place, energies: least...max(least, moments.map { $0[place].energy }.max() ?? 0))
+            }
+        self.data = showers(data, energies: energies)
+    }
+
+    /// The ranges are the challenge's for its small cells, for ATLAS's electromagnetic layers, and for the hadronic ones.
+    private static func quantities(of layer: Calorimeter.Layer, at place: Int, energies: ClosedRange<Double>)
+        -> [Quantity]
+    {
+        let radius = layer.radii.last ?? 0
+        let (centre, width, radialCentre, radialWidth): (Double, Double, Double, Double) =
+            radius <= 50 ? (30, 30, 42, 20) : radius < 2000 ? (100, 100, 500, 500) : (500, 400, 1500, 1500)
+        func quantity(_ name: String, _ edges: [Double], _ value: KeyPath<LayerMoments, Double>) -> Quantity {
+            Quantity(title: "\(name), layer \(layer.number)", layer: place, edges: edges) { layers, _ in
+                layers[place][keyPath: value]
+            }
+        }
+        var energy = quantity("energy", logarithmicEdges(energies.lowerBound, energies.upperBound, count: 40), \.energy)
+        energy.isLogarithmic = true
+        let angular = [
+            quantity("centre in eta", edges(-centre, centre), \.eta.centre),
+            quantity("centre in phi", edges(-centre, centre), \.phi.centre),
+            quantity("width in eta", edges(0, width), \.eta.width),
+            quantity("width in phi", edges(0, width), \.phi.width),
+        ]
+        return [energy] + (layer.angles > 1 ? angular : []) + [
+            quantity("centre in r", edges(0, radialCentre), \.radius.centre),
+            quantity("width in r", edges(0, radialWidth), \.radius.width),
+            quantity("sparsity", edges(0, 1, count: 21), \.sparsity),
+        ]
+    }
+
+    private static func edges(_ low: Double, _ high: Double, count: Int = 101) -> [Double] {
+        (0..<count).map { low + Double($0) * ((high - low) / Double(count - 1)) }
+    }
+
+    private static func logarithmicEdges(_ low: Double, _ high: Double, count: Int) -> [Double] {
+        // Rounding must not leave the extremes outside.
+        edges(log(low) - 1e-6, log(high) + 1e-6, count: count).map(exp)
+    }
+
+    func showers(_ showers: [[Float]], energies: [Float]) -> Showers {
+        let moments = showers.map { observables.moments(cells: $0[...]) }
+        return Showers(
+            cells: zip(showers, energies).map { cells, energy in [log10(energy)] + cells.map { $0 / energy } },
+            features: zip(moments, energies).map(observables.challengeFeatures),
+            histograms: quantities.map { quantity in
+                guard let value = quantity.value else { return Histogram(showers.joined(), edges: quantity.edges) }
+                return Histogram(zip(moments, energies).map { Float(value($0, $1)) }, edges: quantity.edges)
+            })
+    }
+
+    func figures(of showers: Showers) throws -> ChallengeFigures {
+        let hasCovariance = data.cells.count >= FrechetDistance.minimumSamples(featureCount: data.features[0].count)
+        return ChallengeFigures(
+            aucOfCells: ChallengeMeasures.auc(data: data.cells, showers.cells, seed: seed),
+            aucOfFeatures: ChallengeMeasures.auc(data: data.features, showers.features, seed: seed),
+            fpd: hasCovariance
+                ? try ChallengeMeasures.frechetPhysicsDistance(data: data.features, showers.features) : nil,
+            kpd: ChallengeMeasures.kernelPhysicsDistance(data: data.features, showers.features),
+            separations: Dictionary(
+                quantities.indices.map {
+                    (quantities[$0].title, showers.histograms[$0].separation(from: data.histograms[$0]))
+                }
+            ) { first, _ in first })
+    }
+
+    /// The histograms of whole showers, and those of five layers, for the report.
+    func plots(_ generated: [(name: String, showers: Showers)]) -> [ReportContents.Distribution] {
+        let count = calorimeter.layers.count
+        let shown = Set((0..<5).map { count <= 5 ? $0 : count * $0 * ($0 + 1) / 30 + 1 })
+        return quantities.enumerated().filter { $1.layer.map(shown.contains) ?? true }.map { index, quantity in
+            let reference = data.histograms[index]
+            return ReportContents.Distribution(
+                title: quantity.title, edges: quantity.edges, isLogarithmic: quantity.isLogarithmic,
+                reference: reference.counts,
+                others: generated.map { name, showers in
+                    let histogram = showers.histograms[index]
+                    return (name, histogram.counts, histogram.separation(from: reference))
+                })
+        }
+    }
+}
