@@ -59,8 +59,9 @@ private let counts = [1, 3, 7, 16, 17, 64, 65, 16_401]
             // Φ is right to 2e-7. In bfloat16 the results are rounded to 8 bits: 4e-3 of them, at most.
             let tolerance = type == .float32 ? 1e-6 : 4e-3
             #expect(largestError(y.values, expected.map(\.value)) < tolerance)
-            #expect(
-                largestError(dx.values, zip(expected, gradient.values).map { $0.derivative * Double($1) }) < tolerance)
+            // With tanh, the derivative multiplies the rounding of 1 - σ, 6e-8, by up to 35.
+            let slopes = zip(expected, gradient.values).map { $0.derivative * Double($1) }
+            #expect(largestError(dx.values, slopes) < max(tolerance, form == .tanh ? 3e-6 : 0))
         }
     }
 

@@ -47,7 +47,7 @@ struct DiffusionTransformerTests {
         let network = Self.configuration { $0.patch = [2, 2] }.makeBackbone()
         let folder = Bundle.module.bundleURL.appending(path: "Fixtures/dit").path
         let weights = try NetworkWeights(network.layout, [SafetensorsFile(path: folder + "/weights.safetensors")])
-        let expected = try SafetensorsFile(path: folder + "/expected.safetensors")
+        let expected = try SafetensorsFile(path: folder + "/recorded.safetensors")
         let (tape, gradient) = (Tape(), NetworkWeights(network.layout))
         let x = tape.input(Tensor(try expected.values("x", as: Float.self), Shape(2, 6, 6, 2)))
         let output = network(

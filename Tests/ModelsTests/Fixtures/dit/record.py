@@ -1,4 +1,4 @@
-"""Writes weights.safetensors and expected.safetensors: a small dit made of diffusers' blocks and PyTorch's convolution."""
+"""Writes weights.safetensors and recorded.safetensors: a small dit made of diffusers' blocks and PyTorch's convolution."""
 
 import torch
 import torch.nn.functional as F
@@ -39,4 +39,4 @@ weights["model.input.weight"] = net.input.weight.permute(0, 2, 3, 1).flatten(1)
 save_file({name: value.detach().half().contiguous() for name, value in weights.items()}, "weights.safetensors")
 expected = {"x": x, "output": output, "seed": seed, "gradient.x": x.grad, "gradient.model.positions": net.positions.grad,
             "gradient.model.map_layer1.bias": net.map_layer1.bias.grad}
-save_file({name: value.detach().contiguous() for name, value in expected.items()}, "expected.safetensors")
+save_file({name: value.detach().contiguous() for name, value in expected.items()}, "recorded.safetensors")
