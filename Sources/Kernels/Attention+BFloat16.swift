@@ -2,6 +2,19 @@ import Glibc
 
 /// Attention in bfloat16. The operands of products are bfloat16. Scores, softmax and sums are float32.
 extension Attention {
+    /// The number of queries in a tile. It depends only on the sizes. A tile of scores stays in a core's cache (256 KiB
+    /// in float32), unless it would have fewer than 64 queries.
+    private var tileRowCount: Int { max(1, min(queries, max(64, 65_536 / keys))) }
+    private var tileCount: Int { (queries + tileRowCount - 1) / tileRowCount }
+
+    /// The elements of one head.
+    private var queryElements: Int { queries * headChannels }
+    private var keyElements: Int { keys * headChannels }
+    private var tileElements: Int { tileRowCount * keys }
+
+    /// The keys that a query sees; those after them have weight 0.
+    private func visibleKeys(_ query: Int) -> Int { isCausal ? min(keys, query + 1) : keys }
+
     /// The products of one head, for tiles of full height and for the last one.
     private struct Products {
         let scores: TileProduct, values: TileProduct
@@ -34,7 +47,7 @@ extension Attention {
     func forwardBFloat16(
         _ operands: ElementOperands<BFloat16>, _ result: ElementRows<BFloat16>, _ logSums: UnsafeMutablePointer<Float>
     ) {
-        let (full, last) = (full, last)
+        let (full, last, forwardParts) = (full, last, forwardParts(tiles: tileCount))
         // In float32: a tile of scores and one of the result. In bfloat16: q, k, v and a tile of weights.
         let productScratchCount = productScratchCount(full, last)
         let floats = tileElements + tileRowCount * headChannels
@@ -112,7 +125,7 @@ extension Attention {
         var greatest = Lanes(repeating: -.infinity)
         Chunk.forEach(visible) { offset, count in
             let value = Chunk.load(row + offset, count, fill: -.infinity)
-            greatest = greatest.replacing(with: value, where: value .> greatest)
+            greatest = greatest.ifBelow(value, value, otherwise: greatest)
         }
         let (maximum, scale) = (greatest.max() * scale, Lanes(repeating: scale))
         let shift = Lanes(repeating: -maximum)
@@ -155,5 +168,49 @@ extension Attention {
         }
         (weights + visible).update(repeating: BFloat16(0), count: keys - visible)
         (slopes + visible).update(repeating: BFloat16(0), count: keys - visible)
+    }
+
+    /// Copies one head of a sample's queries, keys and values to scratch memory, one after the other. Returns where each
+    /// begins, and the memory behind them.
+    private func gather<Element: VectorElement>(
+        _ operands: ElementOperands<Element>, _ index: Int, into q: UnsafeMutablePointer<Element>
+    ) -> (
+        q: UnsafeMutablePointer<Element>, k: UnsafeMutablePointer<Element>, v: UnsafeMutablePointer<Element>,
+        rest: UnsafeMutablePointer<Element>
+    ) {
+        let k = q + queryElements
+        let v = k + keyElements
+        gather(operands.queries, index, into: q, count: queries)
+        gather(operands.keys, index, into: k, count: keys)
+        gather(operands.values, index, into: v, count: keys)
+        return (q, k, v, v + keyElements)
+    }
+
+    /// Copies one head of a sample, `count` rows, into contiguous memory.
+    private func gather<Element: VectorElement>(
+        _ rows: ElementRows<Element>, _ index: Int, into target: UnsafeMutablePointer<Element>, count: Int
+    ) {
+        copyRows(
+            UnsafePointer(place(rows, index, 0, of: count)), stride: rows.stride, into: target, stride: headChannels,
+            count: count)
+    }
+
+    /// Copies `part` rows of one head of a sample to their place, from row `first` on. By default, these are all
+    /// `count` rows.
+    private func scatter<Element: VectorElement>(
+        _ source: UnsafePointer<Float>, to rows: ElementRows<Element>, _ index: Int, first: Int = 0, part: Int? = nil,
+        count: Int
+    ) {
+        copyRows(
+            source, stride: headChannels, into: place(rows, index, first, of: count), stride: rows.stride,
+            count: part ?? count)
+    }
+
+    /// Calls `body` with the first query and the number of queries of each tile, or of those in one of `parts`.
+    private func forTiles(part: Int = 0, of parts: Int = 1, _ body: (Int, Int) -> Void) {
+        for tile in tileCount * part / parts..<tileCount * (part + 1) / parts {
+            let first = tile * tileRowCount
+            body(first, min(tileRowCount, queries - first))
+        }
     }
 }

@@ -27,8 +27,9 @@ package struct ConvolutionShape: Hashable, Sendable {
     package var outputWidth: Int { (width + (padsColumns ? padding + endPadding : 0) - kernel) / stride + 1 }
 }
 
-/// A convolution of one shape and one type of image. It uses our own code (Winograd's algorithm) if that applies, and
-/// otherwise oneDNN. Each has its own layout of the weights. Packing into it is a separate call, so that weights that
+/// A convolution of one shape and one type of image. It uses our own code (Winograd's algorithm,
+/// ``PointwiseGradient``) if that applies, and otherwise oneDNN.
+/// Each has its own layout of the weights. Packing into it is a separate call, so that weights that
 /// do not change are packed once.
 ///
 /// Weights, bias and their gradients are float32 outside, whatever the type of the images; sums are float32 inside.
@@ -69,6 +70,7 @@ package final class Convolution {
     private let lock = Mutex(())
     private let key: Key
     private let winograd: WinogradConvolution?
+    private let pointwise: PointwiseGradient?
     private lazy var layouts = Layouts(key.shape, image: key.image, result: key.result)
     private lazy var forwardDescription = PrimitiveDescription(forward: layouts, adds: false)
     private lazy var forwardPass = ForwardPass(forwardDescription, layouts)
@@ -80,6 +82,7 @@ package final class Convolution {
     private init(_ key: Key) {
         self.key = key
         winograd = key.image == key.result ? WinogradConvolution(worthwhileFor: key.shape) : nil
+        pointwise = key.image == .float32 ? PointwiseGradient(key.shape) : nil
     }
 
     /// The layout of packed weights. Plans can share packed weights if their layouts are equal.
@@ -148,7 +151,7 @@ package final class Convolution {
 
     /// The floats of scratch memory that ``backwardWeights(_:gradient:weights:bias:scratch:)`` needs.
     package var gradientScratchCount: Int {
-        if winograd != nil { return 0 }
+        if winograd != nil || pointwise != nil { return 0 }
         if KernelCall.areTraced { return estimatedByteCount(.float32) / 4 + key.shape.outputChannels }
         return lock.withLock { _ in weightsPass.scratchCount }
     }
@@ -168,6 +171,8 @@ package final class Convolution {
         } computed: {
             if let winograd {
                 winograd.backwardWeights(x, gradient: gradient, weights: weights, bias: biasGradient)
+            } else if let pointwise {
+                pointwise.add(x.floats, gradient: gradient.floats, weights: weights, bias: biasGradient)
             } else {
                 lock.withLock { _ in weightsPass.run(x, gradient, weights, biasGradient, scratch) }
             }

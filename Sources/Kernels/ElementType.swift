@@ -126,4 +126,14 @@ enum Chunk {
         }
         if offset < count { body(offset, count - offset) }
     }
+
+    /// The same for runs of up to `length`.
+    @inline(always)
+    static func forBlocks(_ count: Int, of length: Int, _ body: (Int, Int) -> Void) {
+        var offset = 0
+        while offset < count {
+            body(offset, min(length, count &- offset))
+            offset &+= length
+        }
+    }
 }

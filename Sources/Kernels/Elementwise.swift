@@ -363,7 +363,7 @@ package enum Elementwise {
     /// `result = max(x, 0)`; `result` may be `x`.
     package static func relu(_ x: UnsafePointer<Float>, into result: UnsafeMutablePointer<Float>, count: Int) {
         map(
-            .relu, x, x, result, count, { value, _ in value.replacing(with: 0, where: value .< 0) },
+            .relu, x, x, result, count, { value, _ in value.ifBelow(.zero, .zero, otherwise: value) },
             { value, _ in value.maximum(0) })
     }
 

@@ -7,9 +7,6 @@ import Synchronization
 /// Products of row-major float matrices. Our pool divides them into fixed tiles, and oneDNN computes each tile on one
 /// thread.
 package enum MatrixProduct {
-    /// The rows of one tile: fixed, so that a row's value does not depend on the number of threads.
-    private static let tileRowCount = 256
-
     /// `c = alpha a b + beta c`. `a` and `b` may be stored transposed.
     ///
     /// Shapes: `a` `[rows, inner]`, or `[inner, rows]` if transposed. `b` `[inner, columns]`, or `[columns, inner]` if
@@ -24,30 +21,28 @@ package enum MatrixProduct {
             let product = a.dotGeneral(b, contracting: ([transposedA ? 0 : 1], [transposedB ? 1 : 0])) * alpha
             memory.write(beta == 0 ? product : memory.read(c, [rows, columns]) * beta + product, to: c)
         } computed: {
-            let tiles = (rows + tileRowCount - 1) / tileRowCount
-            ThreadPool.forEach(tiles) { tile in
-                let first = tile * tileRowCount
-                tileProduct(
-                    transposedA ? a + first : a + first * inner, transposedA, b, transposedB, c + first * columns,
-                    rows: min(tileRowCount, rows - first), inner: inner, columns: columns,
-                    strideA: transposedA ? rows : inner, strideB: transposedB ? inner : columns, strideC: columns,
-                    alpha: alpha, beta: beta)
+            let (height, width) = tile(rows: rows, inner: inner, columns: columns)
+            let across = (columns + width - 1) / width
+            ThreadPool.forEach((rows + height - 1) / height * across) { tile in
+                let (row, column) = (tile / across * height, tile % across * width)
+                // Inside a parallel region, oneDNN only uses the calling thread. Outside of one, this makes it do so.
+                if omp_in_parallel() == 0 { omp_set_num_threads(1) }
+                OneDNN.check(
+                    dnnl_sgemm(
+                        transposedA ? 0x54 : 0x4E, transposedB ? 0x54 : 0x4E, Int64(min(height, rows - row)),
+                        Int64(min(width, columns - column)), Int64(inner), alpha, a + (transposedA ? row : row * inner),
+                        Int64(transposedA ? rows : inner), b + (transposedB ? column * inner : column),
+                        Int64(transposedB ? inner : columns), beta, c + row * columns + column, Int64(columns)),
+                    "matrix product")
             }
         }
     }
 
-    /// One product on the calling thread, with explicit row strides.
-    static func tileProduct(
-        _ a: UnsafePointer<Float>, _ transposedA: Bool, _ b: UnsafePointer<Float>, _ transposedB: Bool,
-        _ c: UnsafeMutablePointer<Float>, rows: Int, inner: Int, columns: Int, strideA: Int, strideB: Int,
-        strideC: Int, alpha: Float, beta: Float
-    ) {
-        // Inside a parallel region, oneDNN only uses the calling thread. Outside of one, this makes it do so.
-        if omp_in_parallel() == 0 { omp_set_num_threads(1) }
-        OneDNN.check(
-            dnnl_sgemm(
-                transposedA ? 0x54 : 0x4E, transposedB ? 0x54 : 0x4E, Int64(rows), Int64(columns), Int64(inner), alpha,
-                a, Int64(strideA), b, Int64(strideB), beta, c, Int64(strideC)), "matrix product")
+    /// The size of a tile of the result. It depends only on the sizes, so that no value depends on the number of threads. A
+    /// result of few rows is cut in its columns too, unless the product is too small to share.
+    private static func tile(rows: Int, inner: Int, columns: Int) -> (height: Int, width: Int) {
+        let isCut = rows <= 256 && rows * inner * columns >= 1 << 21
+        return (256, isCut ? max(64, (columns + 63) / 64 * 16) : columns)
     }
 }
 

@@ -12,6 +12,18 @@ struct Panels {
         let ownWidth = min(width, channels - first)
         return (first * rows + channel - first, ownWidth)
     }
+
+    /// Copies a row-major matrix, whose channels are a multiple of 16.
+    @inline(always)
+    func fill(_ panels: UnsafeMutablePointer<Float>, from matrix: UnsafePointer<Float>, stride: Int) {
+        for row in 0..<rows {
+            Chunk.forBlocks(channels, of: width) { first, ownWidth in
+                let (source, target) = (matrix + row &* stride + first, panels + first &* rows + row &* ownWidth)
+                target.store(source.lanes(0), 0)
+                if ownWidth > 16 { target.store(source.lanes(16), 16) }
+            }
+        }
+    }
 }
 
 /// Small matrix products whose sums stay in registers: `[8, count]` times `[count, columns]`.
@@ -63,6 +75,16 @@ enum PanelProduct {
             eightByThirtyTwo(a, panel, count: count, into: c)
         } else {
             eightBySixteen(a, panel, count: count, into: c)
+        }
+    }
+
+    /// The same for any number of rows. It reads and writes them up to the next multiple of eight.
+    @inline(always)
+    static func multiply(
+        _ a: Left, rows: Int, _ panel: UnsafePointer<Float>, columns: Int, count: Int, into c: Target
+    ) {
+        for row in stride(from: 0, to: rows, by: 8) {
+            multiply(a.from(row: row), panel, columns: columns, count: count, into: c.from(row: row, column: 0))
         }
     }
 

@@ -1,30 +1,5 @@
 import CDMDVector
 
-/// Sixteen floats: one AVX-512 register or two AVX2 ones. Every loop of this module works on these.
-package typealias Lanes = SIMD16<Float>
-
-extension UnsafePointer<Float> {
-    /// The sixteen floats from `index` on; no alignment is needed.
-    @inline(always)
-    func lanes(_ index: Int) -> Lanes {
-        UnsafeRawPointer(self + index).loadUnaligned(as: Lanes.self)
-    }
-}
-
-extension UnsafeMutablePointer<Float> {
-    /// The sixteen floats from `index` on; no alignment is needed.
-    @inline(always)
-    func lanes(_ index: Int) -> Lanes {
-        UnsafeRawPointer(self + index).loadUnaligned(as: Lanes.self)
-    }
-
-    /// Stores sixteen floats from `index` on; no alignment is needed.
-    @inline(always)
-    func store(_ value: Lanes, _ index: Int) {
-        UnsafeMutableRawPointer(self + index).storeBytes(of: value, as: Lanes.self)
-    }
-}
-
 /// Elementary functions of sixteen floats. They are our own, so that every machine computes the same bits.
 package enum VectorMath {
     /// Adding and subtracting 1.5 * 2^23 rounds a float below 2^22 to the nearest integer.
@@ -55,8 +30,7 @@ package enum VectorMath {
     /// Formula: x = n ln 2 + r with |r| <= ln 2 / 2; e^x = 2^n e^r, e^r by its Taylor polynomial of degree 7.
     @inline(always)
     package static func exp(_ argument: Lanes) -> Lanes {
-        var x = argument.replacing(with: Lanes(repeating: 88), where: argument .> 88)
-        x = x.replacing(with: Lanes(repeating: -87), where: x .< -87)
+        let x = argument.limited(to: -87...88)
         let shifted = multiplyAdd(x, 1.442_695_04, roundingShift)
         let n = shifted - roundingShift
         let r = multiplyAdd(n, Lanes(repeating: 2.121_944_4e-4), multiplyAdd(n, Lanes(repeating: -0.693_359_375), x))
@@ -99,8 +73,8 @@ package enum VectorMath {
     @inline(always)
     package static func sinCosOfTurns(_ u: Lanes) -> (sin: Lanes, cos: Lanes) {
         let shifted = u * 4 + roundingShift
-        let k = unsafeBitCast(shifted, to: SIMD16<Int32>.self)
-        let x = (u - (shifted - roundingShift) * 0.25) * 6.283_185_3
+        let k = shifted - roundingShift
+        let x = (u - k * 0.25) * 6.283_185_3
         let q = x * x
         var s = q * (1.0 / 362_880) - (1.0 / 5040)
         s = s * q + (1.0 / 120)
@@ -110,15 +84,27 @@ package enum VectorMath {
         c = c * q + (1.0 / 24)
         c = c * q - 0.5
         c = c * q + 1
-        let odd = (k & 1) .== 1
-        let sinValue = s.replacing(with: c, where: odd)
-        let cosValue = c.replacing(with: s, where: odd)
-        let sinNegative = (k & 2) .== 2
-        let cosNegative = ((k &+ 1) & 2) .== 2
-        return (
-            sinValue.replacing(with: -sinValue, where: sinNegative),
-            cosValue.replacing(with: -cosValue, where: cosNegative)
-        )
+        @inline(always) func byQuarter(_ k0: Lanes, _ k1: Lanes, _ k2: Lanes, _ k3: Lanes) -> Lanes {
+            let firstHalf = k.ifBelow(Lanes(repeating: 1), k0, otherwise: k1)
+            let secondHalf = k.ifBelow(Lanes(repeating: 3), k2, otherwise: k3)
+            return k.ifBelow(
+                Lanes(repeating: 4), k.ifBelow(Lanes(repeating: 2), firstHalf, otherwise: secondHalf), otherwise: k0)
+        }
+        return (byQuarter(s, c, -s, -c), byQuarter(c, -s, -c, s))
+    }
+
+    /// Normal numbers from uniform ones (Box and Muller 1958). Each 16 of `u` and of `turns` give sqrt(-2 ln u) times the 16
+    /// cosines, then times the 16 sines.
+    package static func boxMuller(
+        _ u: UnsafePointer<Float>, turns: UnsafePointer<Float>, into result: UnsafeMutableBufferPointer<Float>
+    ) {
+        guard let target = result.baseAddress else { return }
+        for first in stride(from: 0, to: result.count, by: 32) {
+            let (radius, rest) = (squareRoot(log(u.lanes(first / 2)) * -2), result.count - first)
+            let (sin, cos) = sinCosOfTurns(turns.lanes(first / 2))
+            Chunk.store(radius * cos, target + first, rest)
+            if rest > 16 { Chunk.store(radius * sin, target + first + 16, rest - 16) }
+        }
     }
 
     /// 1 / (1 + e^-x).
@@ -142,8 +128,7 @@ package enum VectorMath {
     /// 1.4e-8 of Φ and 7e-6 of its value far below 0.
     @inline(always)
     static func normalDistribution(_ x: Lanes) -> (share: Lanes, density: Lanes) {
-        let isNegative = x .< 0
-        let t = 1 / multiplyAdd((-x).replacing(with: x, where: isNegative), -0.31, 1)
+        let t = 1 / multiplyAdd(x.ifBelow(.zero, x, otherwise: -x), -0.31, 1)
         var q = multiplyAdd(t, 0.031_695_438, -0.124_446_922)
         q = multiplyAdd(q, t, 0.126_207_435)
         q = multiplyAdd(q, t, 0.010_330_309)
@@ -153,7 +138,7 @@ package enum VectorMath {
         q = multiplyAdd(q, t, 0.123_672_926)
         let bell = exp(x * x * -0.5)
         let tail = t * q * bell
-        return ((1 - tail).replacing(with: tail, where: isNegative), bell * 0.398_942_28)
+        return (x.ifBelow(.zero, tail, otherwise: 1 - tail), bell * 0.398_942_28)
     }
 
     /// x Φ(x).
@@ -186,8 +171,7 @@ package enum VectorMath {
     @inline(always)
     static func tanhGELUDerivative(_ x: Lanes) -> Lanes {
         // Beyond 10 the derivative is constant, and powers of x could overflow.
-        let low = x.replacing(with: -10, where: x .< -10)
-        let (x, (linear, cubic)) = (low.replacing(with: 10, where: low .> 10), tanhGELUFactors)
+        let (x, (linear, cubic)) = (x.limited(to: -10...10), tanhGELUFactors)
         let s = logistic(x * multiplyAdd(x * x, cubic, linear))
         return s * (1 + x * (1 - s) * multiplyAdd(x * x, 3 * cubic, linear))
     }

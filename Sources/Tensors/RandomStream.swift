@@ -43,19 +43,18 @@ package struct RandomStream: Sendable {
     package func words(_ counter: SIMD4<UInt32>) -> SIMD4<UInt32> { Self.philox(counter, key: key) }
 
     /// Philox 4x32 with 10 rounds.
+    @inline(always)
     package static func philox(_ counter: SIMD4<UInt32>, key: SIMD2<UInt32>) -> SIMD4<UInt32> {
-        var x = counter
+        // With scalars, the compiler can vectorise a loop around this function.
+        var (x, y, z, w) = (counter.x, counter.y, counter.z, counter.w)
         var (k0, k1) = (key.x, key.y)
         for _ in 0..<10 {
-            let a = UInt64(x.x) &* 0xD251_1F53
-            let b = UInt64(x.z) &* 0xCD9E_8D57
-            x = SIMD4(
-                UInt32(truncatingIfNeeded: b >> 32) ^ x.y ^ k0, UInt32(truncatingIfNeeded: b),
-                UInt32(truncatingIfNeeded: a >> 32) ^ x.w ^ k1, UInt32(truncatingIfNeeded: a))
-            k0 = k0 &+ 0x9E37_79B9
-            k1 = k1 &+ 0xBB67_AE85
+            let (a, b) = (UInt64(x) &* 0xD251_1F53, UInt64(z) &* 0xCD9E_8D57)
+            (x, y) = (UInt32(truncatingIfNeeded: b >> 32) ^ y ^ k0, UInt32(truncatingIfNeeded: b))
+            (z, w) = (UInt32(truncatingIfNeeded: a >> 32) ^ w ^ k1, UInt32(truncatingIfNeeded: a))
+            (k0, k1) = (k0 &+ 0x9E37_79B9, k1 &+ 0xBB67_AE85)
         }
-        return x
+        return SIMD4(x, y, z, w)
     }
 
     private func counter(step: Int, sample: Int, block: Int) -> SIMD4<UInt32> {
@@ -81,25 +80,24 @@ package struct RandomStream: Sendable {
 
     /// Fills `result` with standard normal numbers for one sample.
     package func normal(into result: UnsafeMutableBufferPointer<Float>, step: Int, sample: Int) {
-        var u = Lanes.zero
-        var turns = Lanes.zero
-        var block = 0
-        var index = 0
-        while index < result.count {
-            // Eight blocks give sixteen pairs, and with them thirty-two numbers.
-            for part in 0..<8 {
-                let w = words(counter(step: step, sample: sample, block: block + part))
-                u[2 * part] = (Float(w.x >> 9) + 0.5) * 0x1p-23
-                u[2 * part + 1] = (Float(w.y >> 9) + 0.5) * 0x1p-23
-                turns[2 * part] = Float(w.z >> 8) * 0x1p-24
-                turns[2 * part + 1] = Float(w.w >> 8) * 0x1p-24
-            }
-            block += 8
-            let radius = (VectorMath.log(u) * -2).squareRoot()
-            let (sin, cos) = VectorMath.sinCosOfTurns(turns)
-            for values in [radius * cos, radius * sin] {
-                for lane in 0..<min(16, max(0, result.count - index)) { result[index + lane] = values[lane] }
-                index += 16
+        let (key, start) = (key, counter(step: step, sample: sample, block: 0))
+        // Eight blocks give sixteen pairs, and with them thirty-two numbers: first the cosines, then the sines.
+        let groups = (result.count + 31) / 32
+        withUnsafeTemporaryAllocation(of: Float.self, capacity: 512) { buffer in
+            guard let numbers = buffer.baseAddress else { return }
+            for first in stride(from: 0, to: groups, by: 16) {
+                let count = min(16, groups - first)
+                for block in 0..<8 * count {
+                    let number = UInt32(truncatingIfNeeded: 8 &* first &+ block)
+                    let w = Self.philox(SIMD4(number, start.y, start.z, start.w), key: key)
+                    numbers[2 &* block] = (Float(w.x >> 9) + 0.5) * 0x1p-23
+                    numbers[2 &* block &+ 1] = (Float(w.y >> 9) + 0.5) * 0x1p-23
+                    numbers[256 &+ 2 &* block] = Float(w.z >> 8) * 0x1p-24
+                    numbers[257 &+ 2 &* block] = Float(w.w >> 8) * 0x1p-24
+                }
+                VectorMath.boxMuller(
+                    numbers, turns: numbers + 256,
+                    into: .init(rebasing: result[32 * first..<min(result.count, 32 * (first + count))]))
             }
         }
     }

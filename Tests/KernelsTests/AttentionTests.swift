@@ -56,6 +56,7 @@ private struct PlainAttention {
         AttentionCase(pixels: 4, heads: 3, headChannels: 17),
         AttentionCase(samples: 1, pixels: 260, heads: 1, headChannels: 4),  // two tiles of rows
         AttentionCase(queries: 5, keys: 19, heads: 2, headChannels: 8),
+        AttentionCase(samples: 1, queries: 45, keys: 131, heads: 2, headChannels: 40),  // panels of both widths
         AttentionCase(queries: 33, keys: 1, heads: 3, headChannels: 4),
         AttentionCase(samples: 1, queries: 70, keys: 1500, heads: 1, headChannels: 4),  // two tiles of rows
         AttentionCase(queries: 18, keys: 18, heads: 2, headChannels: 8, isCausal: true),

@@ -27,6 +27,8 @@ extension ConvolutionShape: CustomTestStringConvertible {
                 shape(1, stride: 2, padding: 0, 16, 16), shape(1, padding: 0, size: 1, 64, 1),
                 shape(3, stride: 2, padding: 0, endPadding: 1, size: 6, 16, 17),
                 shape(3, padding: 1, endPadding: 0, size: 6, 16, 16),
+                // Two blocks of pixels, and two tiles of weights with a narrow last panel.
+                shape(1, padding: 0, size: 8, 272, 16), shape(1, padding: 0, size: 8, 48, 272),
             ]
     }
 }

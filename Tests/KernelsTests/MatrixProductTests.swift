@@ -12,6 +12,7 @@ private struct Sizes: Sendable, CustomTestStringConvertible {
         Sizes(rows: 1, inner: 1, columns: 1), Sizes(rows: 3, inner: 7, columns: 17),
         Sizes(rows: 16, inner: 65, columns: 3), Sizes(rows: 17, inner: 16, columns: 64),
         Sizes(rows: 259, inner: 3, columns: 5),  // more than one tile of rows
+        Sizes(rows: 130, inner: 64, columns: 259),  // and of columns
     ], [false, true])
 private func matrixProductEqualsDefinition(sizes: Sizes, transposes: Bool) {
     let (rows, inner, columns) = (sizes.rows, sizes.inner, sizes.columns)

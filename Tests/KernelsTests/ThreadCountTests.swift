@@ -26,7 +26,9 @@ import Testing
             samples: 4, pixels: 64, channels: 65, groups: 13, isModulated: true, activates: true)
         let normalized = NormalizationResults(normalization, NormalizationData(normalization))
         let attention = AttentionResults(AttentionCase(samples: 4, pixels: 16, heads: 2, headChannels: 64))
+        let pointwise = ConvolutionResults(convolution(kernel: 1), ConvolutionData(convolution(kernel: 1)))
         return [
+            pointwise.weightsGradient, pointwise.biasGradient,
             silu, weights, first, second, product, large.values, small.values, normalized.output, normalized.gradient,
             normalized.gammaGradient, normalized.modulationGradient, attention.output, attention.gradient,
         ]
@@ -56,7 +58,6 @@ import Testing
         }
     }
 
-    /// At kernel 1 and these sizes oneDNN's weight gradient is known to depend on the threads.
     private static func convolution(kernel: Int) -> ConvolutionShape {
         ConvolutionShape(
             samples: 8, height: 8, width: 8, inputChannels: 64, outputChannels: 64, kernel: kernel, stride: 1,
@@ -64,7 +65,7 @@ import Testing
     }
 
     @Test(
-        "A convolution and its image gradient do not depend on the threads; its weights' gradient does, but repeats",
+        "A convolution and its image gradient do not depend on the threads; its weights' gradient may, but repeats",
         arguments: [1, 3])
     func convolutionAndThreads(kernel: Int) async {
         let shape = Self.convolution(kernel: kernel)

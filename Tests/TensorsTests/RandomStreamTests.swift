@@ -1,4 +1,5 @@
 import DMDTensors
+import Glibc
 import Testing
 
 @Suite struct RandomStreamTests {
@@ -34,6 +35,17 @@ import Testing
         let expected: [Float] = [1.096885, -1.636673, -0.159567, -0.870877, -0.039453, 1.157936, 1.293409, 1.182164]
         #expect(zip(draws[..<4] + draws[16...], expected).allSatisfy { abs($0 - $1) < 2e-6 })
         #expect(RandomStream(seed: 1, purpose: .teacherSigma).uniform(step: 7, sample: 3) == 0.501_426_46)
+    }
+
+    @Test("Each normal number comes from the words of its block, also far into a draw")
+    func blocks() {
+        for (index, number) in normals(1100, step: 7, sample: 3).enumerated() {
+            let words = stream.words(SIMD4(UInt32(index / 32 * 8 + index % 16 / 2), 3, 7, 0))
+            let u = (Double(words[index % 2] >> 9) + 0.5) * 0x1p-23
+            let angle = 2 * Double.pi * Double(words[2 + index % 2] >> 8) * 0x1p-24
+            let expected = (-2 * log(u)).squareRoot() * (index % 32 < 16 ? cos(angle) : sin(angle))
+            #expect(abs(Double(number) - expected) < 3e-6, "number \(index)")
+        }
     }
 
     @Test("Normal numbers have the moments and the tail of the normal distribution")

@@ -39,3 +39,34 @@ static inline __attribute__((always_inline)) int shim_vectors_in_registers(void)
     return 8;
 #endif
 }
+
+/* Arithmetic on whole vectors. Swift's operators are loops over lanes, which the optimiser often turns into four
+   instructions of a quarter of the width. */
+#define SHIM_OPERATOR(name, operator) \
+    static inline __attribute__((always_inline)) shim_float16 name(shim_float16 a, shim_float16 b) { return a operator b; }
+SHIM_OPERATOR(shim_add, +)
+SHIM_OPERATOR(shim_subtract, -)
+SHIM_OPERATOR(shim_multiply, *)
+SHIM_OPERATOR(shim_divide, /)
+
+/* `then` in the lanes where a < b, `otherwise` in the others. */
+static inline __attribute__((always_inline)) shim_float16 shim_if_less(
+    shim_float16 a, shim_float16 b, shim_float16 then, shim_float16 otherwise) {
+    return a < b ? then : otherwise;
+}
+
+/* Turns a block of 16 x 16 floats. Four times, the elements at even places go to the first half. */
+static inline void shim_transpose(const float *source, long source_stride, float *target, long target_stride) {
+    shim_float16 rows[5][16];
+    for (int row = 0; row < 16; row++) __builtin_memcpy(&rows[0][row], source + row * source_stride, 64);
+#pragma unroll
+    for (int round = 0; round < 4; round++) {
+#pragma unroll
+        for (int pair = 0; pair < 8; pair++) {
+            shim_float16 a = rows[round][2 * pair], b = rows[round][2 * pair + 1];
+            rows[round + 1][pair] = __builtin_shufflevector(a, b, 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30);
+            rows[round + 1][pair + 8] = __builtin_shufflevector(a, b, 1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 25, 27, 29, 31);
+        }
+    }
+    for (int row = 0; row < 16; row++) __builtin_memcpy(target + row * target_stride, &rows[4][row], 64);
+}
