@@ -5,6 +5,9 @@ import Glibc
 /// The measures by which the CaloChallenge compares two sets of showers (Krause et al. 2024, arXiv 2410.21611). Each row
 /// describes a shower. Where the challenge's program draws bootstrap samples, these are the limits that it estimates.
 package enum ChallengeMeasures {
+    /// Of a classifier.
+    package static let epochs = 20
+
     /// The Fréchet physics distance (Kansal et al. 2023): that of features divided by their largest magnitude in the data.
     package static func frechetPhysicsDistance(data: [[Float]], _ other: [[Float]]) throws(EvaluationError) -> Double {
         let scales = scales(data)
@@ -56,8 +59,8 @@ package enum ChallengeMeasures {
     /// The AUC of the challenge's classifier with `--cls_n_hidden 512 --cls_n_epochs 20`, for sets of equal size.
     ///
     /// It learns from 60% of the rows, as they are. The epoch with the best accuracy on the next 20% judges the last 20%.
-    package static func auc(data: [[Float]], _ other: [[Float]], seed: UInt64) -> Double {
-        let (width, epochs, batch) = (512, 20, 1000)
+    package static func auc(data: [[Float]], _ other: [[Float]], seed: UInt64, epochs: Int = epochs) -> Double {
+        let (width, batch) = (512, 1000)
         let random = RandomStream(seed: seed, purpose: .dataOrder)
         func shuffled<Row>(_ rows: [Row], step: Int) -> [Row] {
             let places = rows.indices.map { random.integer(in: 0...Int.max - 1, step: step, sample: $0) }

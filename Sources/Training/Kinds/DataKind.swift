@@ -61,6 +61,10 @@ package protocol DataKind: Sendable {
     /// The number of examples that each generator draws for ``evaluate(_:)``, without those for the report. Forecasts need it.
     func evaluatedCount(of examples: any ExampleSource) -> Int
 
+    /// Measures a part of what rank 0 then computes from `count` drawn examples, and returns the seconds of the whole. The
+    /// default is 0, for statistics that are quick.
+    func comparisonSeconds(count: Int) throws -> Double
+
     /// Compares student and teacher. Collective.
     func evaluate(_ stage: EvaluationStage) throws
 }
@@ -84,6 +88,8 @@ extension DataKind {
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? { nil }
     package func evaluatedCount(of examples: any ExampleSource) -> Int { configuration.evaluate.images }
+
+    package func comparisonSeconds(count: Int) throws -> Double { 0 }
     package func pictures(of images: Tensor) -> Tensor { images }
     package func raster(of pictures: Tensor, _ sheet: SampleSheet) -> Raster {
         ImageGrid(columns: sheet.columns).draw(

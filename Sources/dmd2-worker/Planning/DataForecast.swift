@@ -15,6 +15,8 @@ package struct DataForecast: Sendable {
     package var evaluated: Int, shown = 0
     /// Seconds in which an autoencoder decodes the examples for a report.
     package var decodingSeconds = 0.0
+    /// Seconds in which rank 0 compares the drawn examples with the data.
+    package var comparisonSeconds = 0.0
     /// Seconds in which one process prepares all data. 0 if the run needs no preparation.
     package var preparationSeconds = 0.0
 
@@ -28,6 +30,7 @@ package struct DataForecast: Sendable {
         bytes = configuration.loadedDataBytes(of: examples)
         count = examples.count
         evaluated = kind.evaluatedCount(of: examples)
+        comparisonSeconds = try kind.comparisonSeconds(count: evaluated)
         shown = try kind.sampleSheet(of: examples)?.rows.count ?? 0
         if !configuration.data.autoencoder.isEmpty, shown > 0 {
             let latents = Tensor(repeating: 0, Denoiser(configuration.network).shape(1))

@@ -62,6 +62,6 @@ extension RunTimes {
         let report = drawing(images: data.shown, ranks: 1, calls) + 2 * data.decodingSeconds + Self.statisticsSeconds
         calls[.judgement] = 2
         return drawing(images: data.evaluated, ranks: ranks, calls)
-            + drawing(images: data.count, ranks: ranks, [.judgement: 1]) + report
+            + drawing(images: data.count, ranks: ranks, [.judgement: 1]) + data.comparisonSeconds + report
     }
 }

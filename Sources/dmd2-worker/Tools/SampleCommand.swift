@@ -39,8 +39,8 @@ struct SampleCommand: ParsableCommand {
 
               dmd2 sample runs/cells --images 100 --output cells.tif
 
-            Without --prompt it draws the labels of a run. --teacher draws as the run's evaluation does. Without --seed, the first images are the same as in the run's \
-            evaluation.
+            Without --prompt it draws the labels of a run. --teacher draws as the run's evaluation does. Without \
+            --seed, the first images are the same as in the run's evaluation.
             """)
 
     @Argument(

@@ -29,6 +29,14 @@ struct DataForecastTests {
         #expect(digits.shown == 100)
     }
 
+    @Test("The challenge's classifiers take time, if there are enough showers for them")
+    func comparison() throws {
+        var configuration = TinyRun().configuration
+        (configuration.data.source, configuration.data.calorimeter) = (.showers, "photons")
+        #expect(try configuration.kind.comparisonSeconds(count: 1000) > 0)
+        #expect(try configuration.kind.comparisonSeconds(count: 999) == 0)
+    }
+
     @Test("The points of mixture2d are evaluated in eight sets")
     func points() throws {
         var configuration = TinyRun().configuration

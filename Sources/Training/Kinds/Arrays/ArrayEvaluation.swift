@@ -11,6 +11,17 @@ extension ArrayKind {
         min(configuration.evaluate.images, split(count: examples.count).heldOut.count)
     }
 
+    /// The challenge's classifiers of cells take most of it: one each for teacher, student and other data.
+    package func comparisonSeconds(count: Int) throws -> Double {
+        guard count >= ShowerComparison.fewestShowers, let calorimeter = try configuration.data.openCalorimeter() else {
+            return 0
+        }
+        let rows = [[Float]](repeating: [Float](repeating: 1, count: 1 + calorimeter.cellCount), count: 500)
+        let start = monotonicSeconds()
+        _ = ChallengeMeasures.auc(data: rows, rows, seed: 0, epochs: 1)
+        return (monotonicSeconds() - start) * Double(3 * ChallengeMeasures.epochs * count) / Double(rows.count)
+    }
+
     /// Compares the examples of teacher and student with data that no network has learnt. Both get the conditions of
     /// these data. The result has a certificate for each of them.
     package func evaluate(_ stage: EvaluationStage) throws {
