@@ -62,7 +62,7 @@ extension RunConfiguration {
     }
 
     /// What makes a poor student of a given teacher, though a run can use it. Nil if there is nothing.
-    package var teacherDoubt: (fact: String, advice: String)? {
+    var teacherDoubt: (fact: String, advice: String)? {
         guard teacher.isGiven else { return nil }
         let advice = "its student will be blurred; name the model that it came from in teacher.weights"
         if let model = teacher.model { return model.signOfStudent.map { ("\(teacher.weights) \($0)", advice) } }

@@ -69,7 +69,7 @@ package final class Worker {
     }
 
     private func runStages() throws -> WorkerEnding {
-        if let doubt = configuration.teacherDoubt { try lead?.notice("\(doubt.fact); \(doubt.advice)") }
+        for doubt in configuration.doubts { try lead?.notice("\(doubt.fact); \(doubt.advice)") }
         if let device = NetworkDevice.ofProcess {
             try lead?.notice(
                 "the networks compute on \(device.name) through XLA; each stage compiles them at its first start, for minutes"

@@ -90,7 +90,7 @@ package struct Doctor {
             report(Finding(.failed, name, "\(error)"))
             return nil
         }
-        if let doubt = configuration.teacherDoubt { report(Finding(.warning, name, doubt.fact, advice: doubt.advice)) }
+        for doubt in configuration.doubts { report(Finding(.warning, name, doubt.fact, advice: doubt.advice)) }
         guard let images else {
             report(Finding(.skipped, name, "there are no images to try it on"))
             return stored

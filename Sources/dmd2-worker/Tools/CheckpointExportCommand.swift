@@ -111,6 +111,11 @@ struct CheckpointExportCommand: ParsableCommand {
             try ArrayExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
         }
         print("\(output): student as \(isC ? "a C file" : "an ONNX model"), \(export.values.name) weights")
+        // The export itself needs no prepared data.
+        if let ranges = try? kind.conditionRanges().text {
+            StandardError.write(
+                "dmd2: the data have \(ranges); the student does not check that your conditions lie there\n")
+        }
     }
 
     /// Throws if a C file is there that somebody has written, such as the program that is to call the student.

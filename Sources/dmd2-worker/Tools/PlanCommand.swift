@@ -94,7 +94,7 @@ struct PlanCommand: ParsableCommand {
                 memoryBytesPerSecond: 0),
             nodeCores: cores, nodeBytes: machineBytes,
             data: (try? data.get()) ?? DataForecast(evaluated: configuration.evaluate.images))
-        if let doubt = configuration.teacherDoubt {
+        for doubt in configuration.doubts {
             StandardError.write("dmd2: \(doubt.fact); \(doubt.advice)\n")
         }
         try format.show(forecast) { text(forecast, of: configuration, data) }

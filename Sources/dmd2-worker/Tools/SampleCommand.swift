@@ -240,6 +240,12 @@ struct SampleCommand: ParsableCommand {
         ) { display.show("examples", step: $0, of: count) }
         display.finish()
         try samples.write(to: output)
+        // With given conditions, a run can draw without its prepared data.
+        if let conditions, let ranges = try? (configuration.kind as? ArrayKind)?.conditionRanges(),
+            let doubt = ranges.doubt(about: conditions.values)
+        {
+            StandardError.write("dmd2: \(doubt); check the unit, since these examples are extrapolated\n")
+        }
         print(
             "\(output): \(NumberText.count(count)) examples of \(folder.path), "
                 + "\(counted(samples.networkCalls, "network call")) each")
