@@ -28,9 +28,8 @@ package struct ConvolutionShape: Hashable, Sendable {
 }
 
 /// A convolution of one shape and one type of image. It uses our own code (Winograd's algorithm,
-/// ``PointwiseGradient``) if that applies, and otherwise oneDNN.
-/// Each has its own layout of the weights. Packing into it is a separate call, so that weights that
-/// do not change are packed once.
+/// ``PointwiseGradient``) if that applies, and otherwise oneDNN. Each has its own layout of the weights. Packing into it
+/// is a separate call, so that weights that do not change are packed once.
 ///
 /// Weights, bias and their gradients are float32 outside, whatever the type of the images; sums are float32 inside.
 /// Threading: any thread may call it. Calls of oneDNN's primitives take the object's lock, because a primitive's
