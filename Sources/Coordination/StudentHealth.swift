@@ -91,7 +91,9 @@ package struct StudentHealth: Codable, Equatable, Sendable {
     private static let explodedContrast = 2.5
     // The blurred guess of dark pictures may be too bright from the start. As long as it stays as it was, it is no collapse.
     private static let explodedBrightness = 0.75, steadyBrightness = 0.4
-    private static let explodedTeacherError = 5.0
+    // The blurred guess is easy to denoise: a good teacher's error on real photographs is ten times as large. So a grown error
+    // is a collapse only if it also exceeds that of a network whose output is zero.
+    private static let explodedTeacherError = 5.0, errorWithoutNetwork = 1.0
     private static let saturatedHeadLoss = 0.01
     private static let doubtfulBrightness = 0.5
     private static let doubtfulContrast = 1.5
@@ -156,7 +158,9 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         if brightnessDistance > Self.explodedBrightness, !isSteady || start.isLongAgo {
             return "exploding drift: brightness is off by \(figure(brightnessDistance)) times the data's contrast"
         }
-        if let first = start.teacherError, let teacherError, teacherError > Self.explodedTeacherError * first {
+        if let first = start.teacherError, let teacherError,
+            teacherError > max(Self.explodedTeacherError * first, Self.errorWithoutNetwork)
+        {
             let growth = figure(teacherError / first)
             return "exploding drift: the teacher's error on the images is \(growth) times the first"
         }

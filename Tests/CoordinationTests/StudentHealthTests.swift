@@ -68,6 +68,20 @@ import Testing
         #expect(health?.cause == "exploding drift: the teacher's error on the images is 6.00 times the first")
     }
 
+    @Test(
+        "Sharp images are no collapse, though a good teacher's error on them is ten times that on the first, blurred ones"
+    )
+    func sharpeningStudent() {
+        let rows = (0..<28).map { step in
+            studentRows(step: step).map { row in
+                var row = row
+                if row.name.hasPrefix("denoising.") { row.value = step == 0 ? 0.004 : 0.04 }
+                return row
+            }
+        }
+        #expect(health(rows)?.grade == .healthy)
+    }
+
     @Test("A student may be too bright from the start for a hundred updates, if it does not get brighter")
     func brightStart() {
         func rows(_ steps: Range<Int>, _ brightness: Double) -> [[MetricRow]] {
