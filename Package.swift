@@ -165,7 +165,7 @@ let package = Package(
             "Models",
             [
                 "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDDatasets", "DMDFiles",
-                "DMDTestSupport",
+                "DMDEvaluation", "DMDTestSupport",
             ],
             resources: [.copy("Fixtures")]),
         tests("Library", ["DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles"]),

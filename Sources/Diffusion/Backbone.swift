@@ -78,9 +78,13 @@ package struct Feature: Sendable, Equatable {
 /// A noise level and a condition as numbers that the network's blocks read.
 package struct Embedding {
     /// `[N, E]`.
-    package let vector: Variable
+    package var vector: Variable
     /// The states of a text's words, `[N, T, K]`; nil in a network that reads none.
-    package let text: Variable?
+    package var text: Variable?
+    /// How many of these states come before the padding, `[N]`; nil if the network reads all.
+    package let textLengths: Tensor?
 
-    package init(_ vector: Variable, text: Variable? = nil) { (self.vector, self.text) = (vector, text) }
+    package init(_ vector: Variable, text: Variable? = nil, textLengths: Tensor? = nil) {
+        (self.vector, self.text, self.textLengths) = (vector, text, textLengths)
+    }
 }

@@ -81,7 +81,7 @@ package struct EncodedText: Sendable, Equatable {
     package struct States: Sendable, Equatable {
         /// One state for each token, `[T, K]`, token by token.
         package let tokens: [Float]
-        /// One state for the whole text; empty if the network reads none.
+        /// What the network reads of the whole text: a pooled state, the number of tokens, or a class. It may be empty.
         package let pooled: [Float]
 
         package init(tokens: [Float], pooled: [Float] = []) { (self.tokens, self.pooled) = (tokens, pooled) }

@@ -186,42 +186,79 @@ package struct TrigFlowSampler: TeacherSampler {
 }
 
 /// The deterministic sampler of Song et al. 2021 ("Denoising diffusion implicit models"): one call of the network at
-/// each noise level, two with guidance.
+/// each noise level, two with guidance. On the linear path of flow matching it is Euler's method.
 ///
-/// Formula, for x = x0 + s eps: x' = D(x; s) + s'/s (x - D(x; s)).
+/// Formula, for x = x0 + s eps: x' = D + s'/s (x - D), with D = D(x; s).
 package struct DDIMSampler: Sendable {
     private let sigmas: [Float]
     private let guidance: Float
+    private let extrapolates: Bool
 
     /// The last of the descending `sigmas` is the noise that remains. It is the smallest that the network knows, or 0.
     /// `guidance` is the scale of ``Denoiser/guided(_:sigma:condition:scale:_:)``.
     ///
+    /// `extrapolates` makes it DPM-Solver++ 2M (Lu et al. 2022): D becomes D + (D - D₋) ln(s/s') / (2 ln(s₋/s)), where ₋ is
+    /// the step before. A step to 0 stays as it is.
+    ///
     /// Traps: if the list does not descend strictly, or has fewer than two levels.
-    package init(sigmas: [Float], guidance: Float = 1) {
+    package init(sigmas: [Float], guidance: Float = 1, extrapolates: Bool = false) {
         precondition(
             sigmas.count > 1 && zip(sigmas, sigmas.dropFirst()).allSatisfy { $0 > $1 },
             "DDIMSampler: the noise levels \(sigmas) do not descend")
-        (self.sigmas, self.guidance) = (sigmas, guidance)
+        (self.sigmas, self.guidance, self.extrapolates) = (sigmas, guidance, extrapolates)
     }
 
-    /// Images from unit noise. `progress` is called after each step. Shapes: noise and the result `[N, H, W, C]`.
-    ///
-    /// Traps: if the network predicts as EDM does. Its samplers end without noise and without a scale.
+    /// Images from unit noise. After each step, `progress` gets the level that was reached, and x. Shapes: noise, x and the
+    /// result `[N, H, W, C]`.
     package func sample(
         _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition,
-        progress: () -> Void = {}
+        progress: (_ sigma: Float, _ x: Tensor) -> Void = { _, _ in }
     ) -> Tensor {
-        precondition(denoiser.preconditioning.prediction != .edm, "DDIMSampler: not for EDM's networks")
         let count = noise.shape[0]
         func each(_ value: Float) -> [Float] { [Float](repeating: value, count: count) }
         var x = denoiser.start(noise, sigma: each(sigmas[0]))
+        var before: (sigma: Float, clean: Variable)?
         for (sigma, next) in zip(sigmas, sigmas.dropFirst()) {
             let clean = denoiser.guided(
                 x, sigma: each(sigma), condition: condition, scale: guidance, .frozen(weights))
-            x = blend(x, each(next / sigma), clean, each(1 - next / sigma))
-            progress()
+            var target = clean
+            if extrapolates, next > 0, let before {
+                let share = log(sigma / next) / (2 * log(before.sigma / sigma))
+                target = blend(clean, each(1 + share), before.clean, each(-share))
+            }
+            x = blend(x, each(next / sigma), target, each(1 - next / sigma))
+            before = (sigma, clean)
+            progress(next, x.value)
         }
-        // Some noise remains, so the images get the scale of the network's input.
-        return scale(x, bySample: each(denoiser.preconditioning.input(sigmas[sigmas.count - 1]))).value
+        // If some noise remains, the images get the scale of the network's input.
+        let rest = sigmas[sigmas.count - 1]
+        return rest > 0 ? scale(x, bySample: each(denoiser.preconditioning.input(rest))).value : x.value
+    }
+}
+
+/// ``DDIMSampler`` at evenly spaced indices of the schedule, from the last one down ("trailing" in diffusers).
+package struct EvenDDIMSampler: TeacherSampler {
+    private let steps: Int
+    private let guidance: Float
+
+    /// Traps: with fewer than one step, or more than the schedule has levels.
+    package init(steps: Int, guidance: Float = 1) {
+        precondition((1...NoiseSchedule.levels).contains(steps), "EvenDDIMSampler: \(steps) steps")
+        (self.steps, self.guidance) = (steps, guidance)
+    }
+
+    package var networkCalls: Int { steps * (guidance == 1 ? 1 : 2) }
+
+    package func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
+        atStop: (Tensor) -> Void
+    ) -> Tensor {
+        let levels = denoiser.schedule.sigmas((1...steps).map { $0 * NoiseSchedule.levels / steps - 1 })
+        let sigmas = Set(levels + stops).sorted(by: >)
+        if stops.contains(sigmas[0]) {
+            atStop(denoiser.start(noise, sigma: [Float](repeating: sigmas[0], count: noise.shape[0])).value)
+        }
+        return DDIMSampler(sigmas: sigmas + [0], guidance: guidance)
+            .sample(denoiser, weights, noise: noise, condition: condition) { if stops.contains($0) { atStop($1) } }
     }
 }

@@ -13,7 +13,7 @@ extension Attention {
     private var tileElements: Int { tileRowCount * keys }
 
     /// The keys that a query sees; those after them have weight 0.
-    private func visibleKeys(_ query: Int) -> Int { isCausal ? min(keys, query + 1) : keys }
+    private func visibleKeys(_ query: Int, of count: Int) -> Int { isCausal ? min(count, query + 1) : count }
 
     /// The products of one head, for tiles of full height and for the last one.
     private struct Products {
@@ -64,7 +64,8 @@ extension Attention {
                 products.scores.run(q + first * headChannels, k, into: z, scratch: scratch)
                 for row in 0..<rows {
                     logSums[index * queries + first + row] = softmax(
-                        z + row * keys, visibleKeys(first + row), into: weights + row * keys)
+                        z + row * keys, visibleKeys(first + row, of: keyCount(operands, of: index)),
+                        into: weights + row * keys)
                 }
                 products.values.run(weights, v, into: y, scratch: scratch)
                 scatter(y, to: result, index, first: first, part: rows, count: queries)
@@ -98,7 +99,8 @@ extension Attention {
                 products.scores.run(dy, v, into: dz, scratch: scratch)
                 for row in 0..<rows {
                     slope(
-                        z + row * keys, visibleKeys(first + row), logSum: logSums[index * queries + first + row],
+                        z + row * keys, visibleKeys(first + row, of: keyCount(operands, of: index)),
+                        logSum: logSums[index * queries + first + row],
                         dz + row * keys, weights: weights + row * keys, into: slopes + row * keys)
                 }
                 (first == 0 ? products.firstKeyGradient : products.keyGradient).run(

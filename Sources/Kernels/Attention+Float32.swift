@@ -11,6 +11,8 @@ extension Attention {
         /// The head, counted through all samples.
         let head: Int
         let first: Int, count: Int
+        /// The keys that they see.
+        let keys: Int
         var columns: Int { (count + 15) / 16 * 16 }
     }
 
@@ -23,15 +25,16 @@ extension Attention {
     private var paddedKeys: Int { (keys + 7) / 8 * 8 }
     private var tiles: Int { (queries + Tile.mostQueries - 1) / Tile.mostQueries }
 
-    private func tile(_ number: Int, of head: Int) -> Tile {
+    private func tile(_ number: Int, of head: Int, _ operands: ElementOperands<Float>) -> Tile {
         let first = number * Tile.mostQueries
-        return Tile(head: head, first: first, count: min(Tile.mostQueries, queries - first))
+        return Tile(
+            head: head, first: first, count: min(Tile.mostQueries, queries - first), keys: keyCount(operands, of: head))
     }
 
     /// Calls `body` with each block of keys and each panel of the tile.
     @inline(always)
     private func forBlocks(_ tile: Tile, _ body: (Range<Int>, _ column: Int, _ width: Int) -> Void) {
-        Chunk.forBlocks(keys, of: Self.keysPerBlock) { first, count in
+        Chunk.forBlocks(tile.keys, of: Self.keysPerBlock) { first, count in
             Chunk.forBlocks(tile.columns, of: PanelProduct.width) { body(first..<first + count, $0, $1) }
         }
     }
@@ -51,7 +54,7 @@ extension Attention {
             load(keys: operands.keys, head, into: k)
             load(keys: operands.values, head, into: v)
             for number in tiles * part / parts..<tiles * (part + 1) / parts {
-                let tile = tile(number, of: head)
+                let tile = tile(number, of: head, operands)
                 load(tile, of: operands.queries, times: scale, into: q, turned: qTurned)
                 greatest.update(repeating: -.infinity, count: tile.columns)
                 sums.update(repeating: 0, count: tile.columns)
@@ -97,7 +100,7 @@ extension Attention {
             load(keys: operands.keys, head, into: k)
             load(keys: operands.values, head, into: v)
             for number in 0..<tiles {
-                let tile = tile(number, of: head)
+                let tile = tile(number, of: head, operands)
                 load(tile, of: operands.queries, times: scale, into: q, turned: qTurned)
                 load(tile, of: gradient, times: 1, into: dy, turned: dyTurned)
                 sums.update(repeating: 0, count: 2 * Tile.mostQueries)
@@ -135,7 +138,9 @@ extension Attention {
                 }
                 store(tile, turned: dqTurned, in: result.queries) { _ in Lanes(repeating: scale) }
             }
+            let seen = self.keyCount(operands, of: head)
             for (gradient, rows) in [(dk, result.keys), (dv, result.values)] {
+                (gradient + seen * padded).update(repeating: 0, count: (keys - seen) * padded)
                 copyRows(
                     UnsafePointer(gradient), stride: padded, into: place(rows, head, 0, of: keys), stride: rows.stride,
                     count: keys)

@@ -33,16 +33,19 @@ package struct Attention: Hashable, Sendable {
     /// Queries, keys and values, or their gradients, all of one type.
     package struct Operands {
         package let queries: Rows, keys: Rows, values: Rows
+        /// `[samples]`: how many keys come before the padding, which no query sees; whole numbers from 1. Nil: all.
+        package var keyCounts: UnsafePointer<Float>?
 
-        package init(queries: Rows, keys: Rows, values: Rows) {
-            (self.queries, self.keys, self.values) = (queries, keys, values)
+        package init(queries: Rows, keys: Rows, values: Rows, keyCounts: UnsafePointer<Float>? = nil) {
+            (self.queries, self.keys, self.values, self.keyCounts) = (queries, keys, values, keyCounts)
         }
 
         fileprivate var type: ElementType { queries.start.type }
 
         fileprivate func elements<Element: VectorElement>(_ type: Element.Type) -> ElementOperands<Element> {
             ElementOperands(
-                queries: queries.elements(type), keys: keys.elements(type), values: values.elements(type))
+                queries: queries.elements(type), keys: keys.elements(type), values: values.elements(type),
+                keyCounts: keyCounts)
         }
     }
 
@@ -53,6 +56,12 @@ package struct Attention: Hashable, Sendable {
 
     struct ElementOperands<Element: VectorElement> {
         let queries: ElementRows<Element>, keys: ElementRows<Element>, values: ElementRows<Element>
+        let keyCounts: UnsafePointer<Float>?
+    }
+
+    /// The keys before the padding, for a head that is counted through all samples.
+    func keyCount<Element>(_ operands: ElementOperands<Element>, of head: Int) -> Int {
+        operands.keyCounts.map { min(keys, Int($0[head / heads])) } ?? keys
     }
 
     /// The number of parts of a head that different threads compute in the forward pass. An autoencoder has one head

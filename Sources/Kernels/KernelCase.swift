@@ -85,7 +85,8 @@ extension KernelCase {
     /// Both passes in their order. The operands lie in one array: first all queries, then keys and values side by side. With `isJoined`,
     /// all three are side by side.
     package static func attention(
-        _ kernel: Attention, _ type: ElementType, isJoined: Bool = false, _ new: NewArray
+        _ kernel: Attention, _ type: ElementType, isJoined: Bool = false, keyCounts: UnsafePointer<Float>? = nil,
+        _ new: NewArray
     ) -> [KernelCase] {
         let (channels, queryCount) = (kernel.channels, kernel.samples * kernel.queries * kernel.channels)
         let count = queryCount + 2 * kernel.samples * kernel.keys * channels
@@ -97,7 +98,7 @@ extension KernelCase {
             let keys = x + (isJoined ? channels : queryCount)
             return .init(
                 queries: .init(x, stride: isJoined ? stride : channels), keys: .init(keys, stride: stride),
-                values: .init(keys + channels, stride: stride))
+                values: .init(keys + channels, stride: stride), keyCounts: keyCounts)
         }
         return [
             KernelCase([(y, queryCount), (logSums, kernel.logSumCount)]) {

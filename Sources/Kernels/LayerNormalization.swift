@@ -10,9 +10,12 @@ package struct LayerNormalization: Sendable {
     package let epsilon: Float
     /// The rows are this many equal runs, each with a gamma and a beta of its own.
     package let samples: Int
+    /// False takes the mean for 0, which makes it the RMS normalisation of Zhang and Sennrich 2019.
+    package let centres: Bool
 
-    package init(rows: Int, channels: Int, epsilon: Float, samples: Int = 1) {
+    package init(rows: Int, channels: Int, epsilon: Float, samples: Int = 1, centres: Bool = true) {
         (self.rows, self.channels, self.epsilon, self.samples) = (rows, channels, epsilon, samples)
+        self.centres = centres
     }
 
     /// The number of rows in one piece of work. It depends only on the sizes. There are at most 64 pieces, or one for
@@ -31,6 +34,12 @@ package struct LayerNormalization: Sendable {
         guard samples > 1 else { return memory.read(weights, [channels]).broadcastInDim([rows, channels], axes: [1]) }
         return memory.read(weights, [samples, channels]).spread([samples, rows / samples, channels], over: [1])
             .reshape([rows, channels])
+    }
+
+    private func normalized(
+        _ x: ActivationPointer, _ memory: TracedMemory
+    ) -> (value: TracedMemory.Value, rstd: TracedMemory.Value) {
+        memory.readFloats(x, [rows, channels]).normalized(over: [1], epsilon: epsilon, centres: centres)
     }
 
     /// The sums over the rows of each sample.
@@ -60,7 +69,7 @@ package struct LayerNormalization: Sendable {
             }
         }
         kernel(.layerNormalization, byteCount: 2 * rows * channels * x.type.byteCount, .normalization) { memory in
-            let (normalized, _) = memory.readFloats(x, [rows, channels]).normalized(over: [1], epsilon: epsilon)
+            let (normalized, _) = self.normalized(x, memory)
             let (gamma, beta) = (spread(gamma, memory), spread(beta, memory))
             memory.write(normalized * gamma + beta, to: result)
         } computed: {
@@ -78,10 +87,10 @@ package struct LayerNormalization: Sendable {
     ) {
         kernel(.layerNormalizationBackward, byteCount: 3 * rows * channels * x.type.byteCount, .normalization) {
             memory in
-            let (normalized, rstd) = memory.readFloats(x, [rows, channels]).normalized(over: [1], epsilon: epsilon)
+            let (normalized, rstd) = self.normalized(x, memory)
             let dy = memory.readFloats(gradient, [rows, channels])
             let g = dy * spread(gamma, memory)
-            memory.write(g.normalizationGradient(normalized, rstd, over: [1]), to: result)
+            memory.write(g.normalizationGradient(normalized, rstd, over: [1], centres: centres), to: result)
             if let gammaGradient { memory.add(sums(dy * normalized), to: gammaGradient) }
             if let betaGradient { memory.add(sums(dy), to: betaGradient) }
         } computed: {
@@ -128,7 +137,7 @@ package struct LayerNormalization: Sendable {
                 count)
             Chunk.store(Chunk.load(betaSums + offset, count) + slope, betaSums + offset, count)
         }
-        let (meanG, meanProduct) = (sum.sum() / Float(channels), product.sum() / Float(channels))
+        let (meanG, meanProduct) = (centres ? sum.sum() / Float(channels) : 0, product.sum() / Float(channels))
         Chunk.forEach(channels) { offset, count in
             let normalized = (Chunk.load(x + offset, count) - mean) * rstd
             let g = Chunk.load(dy + offset, count) * Chunk.load(gamma + offset, count)
@@ -140,7 +149,7 @@ package struct LayerNormalization: Sendable {
     @inline(always)
     private func measure<Element: VectorElement>(_ x: UnsafePointer<Element>) -> (mean: Float, rstd: Float) {
         var sum = Lanes.zero
-        Chunk.forEach(channels) { offset, count in sum += Chunk.load(x + offset, count) }
+        if centres { Chunk.forEach(channels) { offset, count in sum += Chunk.load(x + offset, count) } }
         let mean = sum.sum() / Float(channels)
         var squares = Lanes.zero
         Chunk.forEach(channels) { offset, count in

@@ -62,16 +62,16 @@ extension TracedMemory.Value {
         (reduce(.add, over: axes) * (1 / Float(axes.reduce(1) { $0 * shape[$1] }))).spread(shape, over: axes)
     }
 
-    /// (x - mean) rstd, and rstd = 1 / √(variance + ε), both in the shape of x.
-    func normalized(over axes: [Int], epsilon: Float) -> (value: Self, rstd: Self) {
-        let centred = self - mean(over: axes)
+    /// (x - mean) rstd, and rstd = 1 / √(variance + ε), both in the shape of x. Without `centres` the mean counts as 0.
+    func normalized(over axes: [Int], epsilon: Float, centres: Bool = true) -> (value: Self, rstd: Self) {
+        let centred = centres ? self - mean(over: axes) : self
         let rstd = ((centred * centred).mean(over: axes) + epsilon).rsqrt()
         return (centred * rstd, rstd)
     }
 
     /// The gradient of x, if this is that of the normalised value: (g - mean(g) - xhat mean(g xhat)) rstd.
-    func normalizationGradient(_ normalized: Self, _ rstd: Self, over axes: [Int]) -> Self {
-        (self - mean(over: axes) - normalized * (self * normalized).mean(over: axes)) * rstd
+    func normalizationGradient(_ normalized: Self, _ rstd: Self, over axes: [Int], centres: Bool = true) -> Self {
+        ((centres ? self - mean(over: axes) : self) - normalized * (self * normalized).mean(over: axes)) * rstd
     }
 }
 

@@ -20,9 +20,10 @@ extension Attention {
         _ logSums: UnsafeMutablePointer<Float>
     ) {
         let (q, k, v) = traced(memory, operands)
+        let keyCounts = operands.keyCounts.map { memory.read($0, [samples]) }
         let sumsType = ArrayType([samples, heads, queries])
         let values = traceTiles(memory.module, [q], rows: [q.type, sumsType], sums: []) { first, tile in
-            let scores = tracedScores(tile[0], k, first)
+            let scores = tracedScores(tile[0], k, first, keyCounts)
             let largest = scores.reduce(.maximum, over: [3])
             let sums = (scores - largest.spread(scores.shape, over: [3])).exponential().reduce(.add, over: [3])
             let logSum = largest + sums.log()
@@ -38,6 +39,7 @@ extension Attention {
         _ result: Operands
     ) {
         let (q, k, v) = traced(memory, operands)
+        let keyCounts = operands.keyCounts.map { memory.read($0, [samples]) }
         let type = v.type.element
         let dy = memory.read(gradient, [samples, queries, heads, headChannels]).transpose([0, 2, 1, 3])
         let logSum = memory.read(logSums, [samples, heads, queries])
@@ -45,7 +47,7 @@ extension Attention {
         let gradients = traceTiles(memory.module, [q, dy, logSum], rows: [q.type], sums: [sumType, sumType]) {
             first, tile in
             let (q, dy, logSum) = (tile[0], tile[1], tile[2])
-            let scores = tracedScores(q, k, first)
+            let scores = tracedScores(q, k, first, keyCounts)
             let z = (scores - logSum.spread(scores.shape, over: [3])).exponential()
             let dz = dy.dotGeneral(v, contracting: ([3], [3]), batching: ([0, 1], [0, 1]), result: .float32)
             let mean = (dz * z).reduce(.add, over: [3]).spread(scores.shape, over: [3])
@@ -72,13 +74,16 @@ extension Attention {
     }
 
     /// Q Kᵀ / √D for the queries from `first` on, `[samples, heads, queries, keys]`, and -∞ for keys that a query does not see.
-    private func tracedScores(_ q: Value, _ k: Value, _ first: Value) -> Value {
-        let scores = q.dotGeneral(k, contracting: ([3], [3]), batching: ([0, 1], [0, 1]), result: .float32) * scale
-        guard isCausal else { return scores }
+    private func tracedScores(_ q: Value, _ k: Value, _ first: Value, _ keyCounts: Value?) -> Value {
+        var scores = q.dotGeneral(k, contracting: ([3], [3]), batching: ([0, 1], [0, 1]), result: .float32) * scale
         let places = ArrayType(scores.shape, .int32)
-        let query = q.module.iota(places, axis: 2) + first.broadcastInDim(places.shape, axes: [])
-        let isVisible = q.module.iota(places, axis: 3).compare(.lessOrEqual, query)
-        return isVisible.select(scores, q.module.constant(-.infinity, scores.type))
+        func hideKeys(after last: Value) {
+            let isVisible = q.module.iota(places, axis: 3).compare(.lessOrEqual, last)
+            scores = isVisible.select(scores, q.module.constant(-.infinity, scores.type))
+        }
+        if let keyCounts { hideKeys(after: (keyCounts + -1).convert(.int32).broadcastInDim(places.shape, axes: [0])) }
+        if isCausal { hideKeys(after: q.module.iota(places, axis: 2) + first.broadcastInDim(places.shape, axes: [])) }
+        return scores
     }
 
     /// The sum over keys (axis 3) or queries (axis 2) of weights times rows, in float32.

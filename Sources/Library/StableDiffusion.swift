@@ -4,7 +4,8 @@ import DMDKernels
 package import DMDModels
 import DMDTensors
 
-/// A published model that draws pictures of texts, such as Stable Diffusion v1.5 or SDXL.
+/// A published model that draws pictures of texts, such as Stable Diffusion v1.5, SDXL, SD 3 or PixArt-Σ. For DiT, a prompt
+/// is the number or name of a class.
 ///
 /// It is a folder that diffusers wrote. Each call reads the networks one after the other, so that memory never holds
 /// two.
@@ -19,7 +20,7 @@ public struct StableDiffusion: Sendable {
     /// A model that was opened already.
     package init(_ folder: ModelFolder) { self.folder = folder }
 
-    /// True for a distilled student, which draws in a few steps. Its folder names the scheduler `LCMScheduler`.
+    /// True for a distilled student, which draws in a few steps. Its scheduler adds new noise after each.
     public var isStudent: Bool { folder.scheduler.isStudent }
 
     /// The steps of a picture unless you ask for others: 20, and at most 4 for a student.
@@ -40,9 +41,10 @@ public struct StableDiffusion: Sendable {
 
     /// Makes one picture for each prompt, such as "a red fox in the snow".
     ///
-    /// `guidance` says how strictly the pictures follow the prompts. The default is 7.5, or 1 for a student. Values up
-    /// to 1 turn guidance off, which halves the time. Height and width must be multiples of 64, and at most four times
-    /// the standard size. `decoder` is a file of TAESD, a small network that can take the place of the model's decoder.
+    /// `guidance` says how strictly the pictures follow the prompts. The default is 7.5, 4.5 for PixArt-Σ, 4 for
+    /// DiT, and 1 for a student. Values up to 1 turn guidance off, which halves the time. Height and width must be multiples
+    /// of 64, of 16 for a transformer, and at most four times the size of the teacher's training.
+    /// `decoder` is a file of TAESD, a small network that can take the place of the model's decoder.
     /// It is much faster, and its pictures have less detail. The same seed gives the same pictures. `progress` gets the
     /// number of completed steps, and then that of completed pictures.
     ///
@@ -52,7 +54,7 @@ public struct StableDiffusion: Sendable {
         width: Int? = nil, decoder: String? = nil,
         progress: (_ activity: String, _ count: Int, _ total: Int) -> Void = { _, _, _ in }
     ) throws(DMDError) -> Images {
-        let (steps, guidance) = (steps ?? standardSteps, guidance ?? (isStudent ? 1 : 7.5))
+        let (steps, guidance) = (steps ?? standardSteps, guidance ?? (isStudent ? 1 : folder.pipeline.standardGuidance))
         let (height, width) = (height ?? standardSize, width ?? standardSize)
         guard !prompts.isEmpty else { throw .argument("no prompt; name at least one") }
         let maximum = folder.scheduler.maximumSteps
@@ -61,7 +63,7 @@ public struct StableDiffusion: Sendable {
         }
         guard guidance.isFinite, guidance >= 0 else { throw .argument("guidance is \(guidance); it must be 0 or more") }
         let unit = folder.pictureUnit
-        let largest = 4 * standardSize
+        let largest = folder.largestPictureSide
         guard [height, width].allSatisfy({ (1...largest).contains($0) && $0.isMultiple(of: unit) }) else {
             throw .argument(
                 "cannot draw \(width) x \(height) pixels; both must be multiples of \(unit), and at most \(largest)")

@@ -71,7 +71,7 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     package var noiseSchedule: NoiseSchedule
 
     /// Activation checkpointing: the backward pass recomputes blocks instead of storing their values. Frozen weights
-    /// stay in their files. For `stableDiffusion`.
+    /// stay in their files. For `stableDiffusion` and `transformer2d`.
     package var savesMemory = false
 
     /// The shape of a network of type `unet2d`; nil for others.

@@ -21,7 +21,10 @@ extension NetworkConfiguration.NetworkType {
     /// diffusers' `UNet2DModel`. It can be built once its folder is read.
     package static let unet2D = Self(family: UNet2DFamily())
 
-    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, stableDiffusion, unet2D])
+    /// The transformer of a published model, such as Stable Diffusion 3. It can be built once the folder is read.
+    package static let transformer2D = Self(family: LatentTransformerFamily())
+
+    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, stableDiffusion, unet2D, transformer2D])
 
     /// Makes a family known to configurations.
     ///

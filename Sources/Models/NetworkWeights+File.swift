@@ -23,15 +23,16 @@ extension NetworkWeights {
     ///
     /// A file that can no longer be read ends the process. A run then goes on from its last checkpoint.
     package convenience init(
-        _ layout: ParameterLayout, precision: DMDKernels.ElementType, savesMemory: Bool, in files: [SafetensorsFile]
+        _ layout: ParameterLayout, precision: DMDKernels.ElementType, savesMemory: Bool, in files: [SafetensorsFile],
+        ignoring ignored: Set<String> = [], storedName: (String) -> String = { $0 }
     ) throws(CheckpointError) {
-        let places = try Self.places(of: layout, in: files)
+        let places = try Self.places(of: layout, in: files, ignoring: ignored, storedName: storedName)
         self.init(layout, precision: precision, savesMemory: savesMemory) { index in
             let entry = layout.entries[index]
             let value = Tensor(uninitialized: Shape(entry.shape))
             if KernelCall.areTraced { return value }
             do throws(CheckpointError) {
-                try places[index].file.read(TensorDestination(entry.name, value))
+                try places[index].file.read(TensorDestination(places[index].name, value))
             } catch {
                 fatalError("\(error)")
             }

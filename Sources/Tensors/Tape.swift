@@ -135,12 +135,21 @@ func result(
 package func recomputed(
     _ inputs: [Variable], on tape: Tape?, _ body: @escaping (_ inputs: [Variable], _ tape: Tape?) -> Variable
 ) -> Variable {
+    recomputed(inputs, on: tape, results: { [body($0, $1)] })[0]
+}
+
+/// The same for several results.
+package func recomputed(
+    _ inputs: [Variable], on tape: Tape?, results body: @escaping (_ inputs: [Variable], _ tape: Tape?) -> [Variable]
+) -> [Variable] {
     guard let tape = tape ?? inputs.lazy.compactMap({ $0.slot?.tape }).first else { return body(inputs, nil) }
-    let result = body(inputs.map(\.detached), nil).value
-    return tape.record(result) { gradient in
+    return tape.record(body(inputs.map(\.detached), nil).map(\.value)) { gradients in
         let again = Tape()
         let copies = inputs.map { $0.slot == nil ? $0 : again.input($0.value) }
-        again.backward([(body(copies, again), gradient)])
+        again.backward(
+            zip(body(copies, again), gradients).compactMap { result, gradient in
+                result.slot == nil ? nil : gradient.map { (result, $0) }
+            })
         for (input, copy) in zip(inputs, copies) {
             if let gradient = copy.slot?.gradient { input.slot?.add(gradient) }
         }

@@ -3,12 +3,15 @@ package import DMDKernels
 /// Layer normalisation over the last axis: see `Kernels.LayerNormalization` for the formula.
 ///
 /// Shapes: x and result `[..., C]` of one type, gamma and beta `[C]`.
-package func layerNormalization(_ x: Variable, gamma: Variable, beta: Variable, epsilon: Float) -> Variable {
+package func layerNormalization(
+    _ x: Variable, gamma: Variable, beta: Variable, epsilon: Float, centres: Bool = true
+) -> Variable {
     let channels = x.shape.channels
     precondition(
         gamma.shape == Shape(channels) && beta.shape == gamma.shape,
         "layerNormalization: gamma \(gamma.shape) and beta \(beta.shape) of \(x.shape)")
-    let kernel = LayerNormalization(rows: x.value.count / channels, channels: channels, epsilon: epsilon)
+    let kernel = LayerNormalization(
+        rows: x.value.count / channels, channels: channels, epsilon: epsilon, centres: centres)
     let y = Tensor(uninitialized: x.shape, x.value.elementType)
     kernel.forward(x.value.activations, gamma: gamma.value.pointer, beta: beta.value.pointer, into: y.activations)
     return result(of: [x, gamma, beta], y) { gradient in
@@ -72,6 +75,12 @@ package func add(_ x: Variable, _ change: Variable, gate: Variable) -> Variable 
         }
         slot?.add(gradient)
     }
+}
+
+/// The tokens of `a`, then those of `b`. Shapes: a `[N, S, C]`, b `[N, T, C]`, result `[N, S + T, C]`.
+package func joinTokens(_ a: Variable, _ b: Variable) -> Variable {
+    func flat(_ x: Variable) -> Variable { reshape(x, Shape(x.shape[0], 1, 1, x.shape.countPerSample)) }
+    return reshape(concatenate(flat(a), flat(b)), Shape(a.shape[0], a.shape[1] + b.shape[1], a.shape[2]))
 }
 
 /// Chosen elements of each sample, in any order and any number of times.
@@ -189,9 +198,10 @@ package func attention(
     }
 }
 
-/// The same with keys and values apart, which may have any shape `[N, ..., C]`.
+/// The same with keys and values apart, which may have any shape `[N, ..., C]`. `keyCounts` `[N]` says how many keys
+/// of each sample come before its padding.
 package func attention(
-    _ queries: Variable, keys: Variable, values: Variable, heads: Int, isCausal: Bool = false
+    _ queries: Variable, keys: Variable, values: Variable, heads: Int, isCausal: Bool = false, keyCounts: Tensor? = nil
 ) -> Variable {
     let (shape, channels) = (queries.shape, queries.shape.channels)
     precondition(
@@ -203,7 +213,7 @@ package func attention(
         heads: heads, headChannels: channels / heads, isCausal: isCausal)
     return attention(kernel, of: [queries, keys, values], result: shape) { tensors in
         func rows(_ index: Int) -> Attention.Rows { .init(tensors[index].activations, stride: channels) }
-        return .init(queries: rows(0), keys: rows(1), values: rows(2))
+        return .init(queries: rows(0), keys: rows(1), values: rows(2), keyCounts: keyCounts?.pointer)
     }
 }
 

@@ -28,6 +28,19 @@ import Testing
         #expect(abs((x[4] - x[0]) / 4 - (x[3] - x[1]) / 2) < 1e-4, "affine, to float rounding")
     }
 
+    @Test("DDIM reaches the same limit with one call a step, and stops where it is asked to")
+    func ddim() {
+        var states: [[Float]] = []
+        let x = EvenDDIMSampler(steps: 1000).sample(
+            backbone.denoiser, NetworkWeights(backbone.layout), noise: Tensor(Self.noise, Shape(5, 1, 1, 1)),
+            condition: Condition(labels: [0, 1, 2, 3, 4]), stops: [0.7]
+        ) { states.append($0.elements) }.elements
+        #expect(backbone.calls.withLock { $0 } == 1001 && states.count == 1)
+        // A method of first order is within some thousandths after 1000 steps.
+        #expect(zip(x, Self.noise).allSatisfy { abs(Double($0) - backbone.flow(noise: Double($1))) < 5e-3 })
+        #expect(abs((states[0][3] - states[0][2]) - (0.09 + 0.49 as Float).squareRoot()) < 5e-3)
+    }
+
     @Test("Along the angle, few steps sample a Gaussian, and stop where they are asked to")
     func trigFlow() {
         let (sampler, backbone) = (TrigFlowSampler(steps: 8), GaussianBackbone(mean: 0.4, variance: 0.2))

@@ -8,6 +8,8 @@ import Testing
 struct AttentionCase: Sendable, CustomTestStringConvertible {
     let samples: Int, queries: Int, keys: Int, heads: Int, headChannels: Int
     let isCausal: Bool
+    /// The keys of each sample before its padding; empty if there is none.
+    var keyCounts: [Float] = []
     private let isSelfAttention: Bool
 
     init(samples: Int = 2, pixels: Int, heads: Int, headChannels: Int) {
@@ -15,7 +17,11 @@ struct AttentionCase: Sendable, CustomTestStringConvertible {
         (self.heads, self.headChannels) = (heads, headChannels)
     }
 
-    init(samples: Int = 2, queries: Int, keys: Int, heads: Int, headChannels: Int, isCausal: Bool = false) {
+    init(
+        samples: Int = 2, queries: Int, keys: Int, heads: Int, headChannels: Int, isCausal: Bool = false,
+        keyCounts: [Float] = []
+    ) {
+        self.keyCounts = keyCounts
         (self.samples, self.queries, self.keys, self.isCausal) = (samples, queries, keys, isCausal)
         (self.heads, self.headChannels, isSelfAttention) = (heads, headChannels, false)
     }
@@ -54,12 +60,13 @@ struct AttentionResults: Equatable {
         let (x, dy) = (Activations(s.operands, as: type), Activations(s.outputGradient, as: type))
         let y = Activations(unwritten: s.outputGradient.count, as: type)
         let dx = Activations(unwritten: s.operands.count, as: type)
+        let keyCounts = s.keyCounts.isEmpty ? nil : UnsafePointer(Activations(s.keyCounts, as: .float32).pointer.floats)
         func operands(_ x: Activations) -> Attention.Operands {
             func rows(_ part: AttentionCase.Part) -> Attention.Rows {
                 let (start, stride) = s.place(part)
                 return .init(x.pointer + start, stride: stride)
             }
-            return .init(queries: rows(.queries), keys: rows(.keys), values: rows(.values))
+            return .init(queries: rows(.queries), keys: rows(.keys), values: rows(.values), keyCounts: keyCounts)
         }
         logSums = [Float](repeating: .nan, count: kernel.logSumCount)
         kernel.forward(operands(x), into: y.pointer, logSums: &logSums)

@@ -30,7 +30,8 @@ private struct PlainAttention {
             return start + (n * (kind == .queries ? s.queries : s.keys) + row) * stride + firstChannel + d
         }
         func sum(_ term: (Int) -> Double) -> Double { (0..<s.headChannels).reduce(0) { $0 + term($1) } }
-        let visible = 0..<(s.isCausal ? min(s.keys, row + 1) : s.keys)
+        let keys = s.keyCounts.isEmpty ? s.keys : Int(s.keyCounts[n])
+        let visible = 0..<(s.isCausal ? min(keys, row + 1) : keys)
         let powers = visible.map { t in exp(scale * sum { x[part(row, $0, .queries)] * x[part(t, $0, .keys)] }) }
         let total = powers.reduce(0, +)
         let z = powers.map { $0 / total }
@@ -62,6 +63,7 @@ private struct PlainAttention {
         AttentionCase(queries: 18, keys: 18, heads: 2, headChannels: 8, isCausal: true),
         AttentionCase(samples: 1, queries: 260, keys: 260, heads: 1, headChannels: 4, isCausal: true),
         AttentionCase(queries: 20, keys: 3, heads: 1, headChannels: 8, isCausal: true),
+        AttentionCase(samples: 3, queries: 70, keys: 300, heads: 2, headChannels: 8, keyCounts: [1, 131, 300]),
     ])
 func attentionEqualsDefinition(sample: AttentionCase) {
     let expected = PlainAttention(sample)

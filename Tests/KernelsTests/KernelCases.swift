@@ -124,8 +124,8 @@ private func resamplingCases(_ type: ElementType) -> [KernelCase] {
 
 private func normalizationCases(_ type: ElementType) -> [KernelCase] {
     var new = RandomArrays()
-    let layer = [1, 3].flatMap { samples in
-        let layer = LayerNormalization(rows: 24, channels: 8, epsilon: 1e-5, samples: samples)
+    let layer = [(1, true), (3, true), (1, false)].flatMap { samples, centres in
+        let layer = LayerNormalization(rows: 24, channels: 8, epsilon: 1e-5, samples: samples, centres: centres)
         let (x, dy, dx, count) = (new(192, type), new(192, type), new(192, type), 8 * samples)
         let (gamma, beta, dGamma, dBeta) = (new(count), new(count), new(count), new(count))
         return [
@@ -164,10 +164,12 @@ private func optimizerCases() -> [KernelCase] {
 
 private func attentionCases(_ type: ElementType) -> [KernelCase] {
     var new = RandomArrays()
-    return [(5, false, true), (5, true, true), (3, false, false)].flatMap { keys, isCausal, isJoined in
+    let keyCounts = UnsafePointer(Activations([2, 6], as: .float32).pointer.floats)
+    return [(5, false, true), (5, true, true), (3, false, false), (7, false, false)].flatMap {
+        keys, isCausal, isJoined in
         KernelCase.attention(
             Attention(samples: 2, queries: 5, keys: keys, heads: 2, headChannels: 4, isCausal: isCausal), type,
-            isJoined: isJoined
+            isJoined: isJoined, keyCounts: keys == 7 ? keyCounts : nil
         ) { new($0, $1) }
     }
 }

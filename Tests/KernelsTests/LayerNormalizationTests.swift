@@ -4,6 +4,7 @@ import Testing
 /// The sizes of a layer normalisation, with random arguments.
 private struct LayerNormalizationCase: Sendable, CustomTestStringConvertible {
     let rows: Int, channels: Int
+    var centres = true
     let epsilon: Float = 1e-5
 
     var x: [Float] { numbers(rows * channels, seed: 1).map { $0 * 2 + 0.5 } }
@@ -27,12 +28,12 @@ private struct PlainLayerNormalization {
         for row in 0..<s.rows {
             let range = row * s.channels..<(row + 1) * s.channels
             let (values, slopes) = (x[range].map(Double.init), dy[range].map(Double.init))
-            let mean = values.reduce(0, +) / size
+            let mean = s.centres ? values.reduce(0, +) / size : 0
             let variance = values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / size
             let rstd = 1 / (variance + Double(s.epsilon)).squareRoot()
             let normalized = values.map { ($0 - mean) * rstd }
             let g = zip(slopes, gamma).map { $0 * $1 }
-            let meanG = g.reduce(0, +) / size
+            let meanG = s.centres ? g.reduce(0, +) / size : 0
             let meanProduct = zip(g, normalized).reduce(0) { $0 + $1.0 * $1.1 } / size
             for c in 0..<s.channels {
                 output.append(normalized[c] * gamma[c] + beta[c])
@@ -51,7 +52,7 @@ private struct LayerNormalizationResults {
     private(set) var betaGradient: [Float]
 
     init(_ s: LayerNormalizationCase, as type: ElementType = .float32) {
-        let kernel = LayerNormalization(rows: s.rows, channels: s.channels, epsilon: s.epsilon)
+        let kernel = LayerNormalization(rows: s.rows, channels: s.channels, epsilon: s.epsilon, centres: s.centres)
         let (x, dy) = (Activations(s.x, as: type), Activations(s.outputGradient, as: type))
         let (y, dx) = (Activations(unwritten: s.x.count, as: type), Activations(unwritten: s.x.count, as: type))
         (gammaGradient, betaGradient) = (s.gamma.map { _ in 1 }, s.beta.map { _ in 1 })
@@ -67,7 +68,7 @@ private struct LayerNormalizationResults {
     "Layer normalisation and its gradients equal the definition, whatever the type",
     arguments: [
         LayerNormalizationCase(rows: 1, channels: 7), LayerNormalizationCase(rows: 5, channels: 16),
-        LayerNormalizationCase(rows: 3, channels: 65),
+        LayerNormalizationCase(rows: 3, channels: 65), LayerNormalizationCase(rows: 3, channels: 65, centres: false),
         LayerNormalizationCase(rows: 1100, channels: 64),  // several pieces of work, the last one smaller
     ], ElementType.allCases)
 private func layerNormalizationEqualsDefinition(sample: LayerNormalizationCase, type: ElementType) {

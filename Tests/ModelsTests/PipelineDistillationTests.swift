@@ -25,10 +25,11 @@ import Testing
                 Preconditioning(
                     prediction: fixture.model.scheduler.prediction, schedule: .stableDiffusion, sigmaData: 1),
                 imageShape: (side, side, fixture.model.unet.latentChannels))
-            let critic = CriticNetwork(denoiser, headGroups: options.head_groups)
+            let critic = CriticNetwork(denoiser, headGroups: try #require(options.head_groups))
             step = DistillationStep(
-                critic, studentSigmas: denoiser.schedule.sigmas(options.steps), teacherGuidance: options.guidance,
-                studentGANWeight: options.student_gan_weight, criticGANWeight: options.critic_gan_weight)
+                critic, studentSigmas: denoiser.schedule.sigmas(options.steps.map { Int($0) }),
+                teacherGuidance: options.guidance,
+                studentGANWeight: options.student_gan_weight ?? 0, criticGANWeight: options.critic_gan_weight ?? 0)
             let teacher = try NetworkWeights(network.layout, fixture.weights("unet/diffusion_pytorch_model"))
             networks = DistillationStep.Networks(
                 teacher: teacher, student: teacher.copied(), critic: critic.weights(from: teacher, seed: 0))

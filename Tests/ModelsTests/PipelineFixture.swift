@@ -12,11 +12,18 @@ import Testing
 struct PipelineFixture {
     struct Description: Decodable {
         let seed: UInt64
-        let prompts: [String]
+        /// A model of classes has none.
+        private let texts: [String]?
+        var prompts: [String] { texts ?? [] }
         /// The names of a table's tensors by network.
         let names: [String: [String]]
         let numbers: [String: Number]
         let dmd2: Distillation
+
+        private enum CodingKeys: String, CodingKey {
+            case seed, names, numbers, dmd2
+            case texts = "prompts"
+        }
     }
 
     /// A number, or a list of them.
@@ -36,14 +43,15 @@ struct PipelineFixture {
 
     /// The options of the recorded iteration of DMD2.
     struct Distillation: Decodable {
-        /// The timesteps of the student's calls, and which of them is trained.
-        let steps: [Int]
+        /// The timesteps of the student's calls, or their t in a flow model, and which of them is trained.
+        let steps: [Float]
         let call: Int
         /// The scale of the teacher's guidance.
         let guidance: Float
-        let student_gan_weight: Float
-        let critic_gan_weight: Float
-        let head_groups: Int
+        /// Transformers were recorded without a GAN.
+        let student_gan_weight: Float?
+        let critic_gan_weight: Float?
+        let head_groups: Int?
         let student_lr: Float
         let critic_lr: Float
         let eps: Float
@@ -59,32 +67,39 @@ struct PipelineFixture {
     }
 
     let folder: String
-    let model: StableDiffusionConfiguration
+    private let stableDiffusion: StableDiffusionConfiguration?
+    var model: StableDiffusionConfiguration {
+        guard let stableDiffusion else { preconditionFailure("\(folder) has no U-Net") }
+        return stableDiffusion
+    }
     let description: Description
     private let tensors: SafetensorsFile
 
     private static let ownFolder = Bundle.module.bundleURL.appending(path: "Fixtures").path
 
-    /// The folder of each pipeline with recorded numbers: those in `DMD2_FIXTURES`, at any depth, or the project's own.
-    private static let folders = {
+    private static let unets = pipelines(with: "unet"), transformers = pipelines(with: "transformer")
+    /// The pipelines with a U-Net, and those with a transformer.
+    static let names = unets.keys.sorted(), transformerNames = transformers.keys.sorted()
+
+    /// The folder of each pipeline with recorded numbers and this part: those in `DMD2_FIXTURES`, at any depth, or the
+    /// project's own.
+    private static func pipelines(with part: String) -> [String: String] {
+        func pipelines(in folder: String) -> [String: String] {
+            let files = (try? FileManager.default.subpathsOfDirectory(atPath: folder)) ?? []
+            let names = files.filter { ($0 as NSString).lastPathComponent == "expected.safetensors" }
+                .map { ($0 as NSString).deletingLastPathComponent }
+                .filter { FileManager.default.fileExists(atPath: "\(folder)/\($0)/\(part)") }
+            return Dictionary(uniqueKeysWithValues: names.map { ($0, "\(folder)/\($0)") })
+        }
         let chosen = ProcessInfo.processInfo.environment["DMD2_FIXTURES"].map(pipelines) ?? [:]
         return chosen.isEmpty ? pipelines(in: ownFolder) : chosen
-    }()
-
-    static let names = folders.keys.sorted()
-
-    private static func pipelines(in folder: String) -> [String: String] {
-        let files = (try? FileManager.default.subpathsOfDirectory(atPath: folder)) ?? []
-        let names = files.filter { $0.hasSuffix("/expected.safetensors") }.map {
-            ($0 as NSString).deletingLastPathComponent
-        }
-        return Dictionary(uniqueKeysWithValues: names.map { ($0, "\(folder)/\($0)") })
     }
 
     /// Opens one of `names`, or one of the project's own.
     init(_ name: String) throws {
-        folder = Self.folders[name] ?? "\(Self.ownFolder)/\(name)"
-        model = try StableDiffusionConfiguration(folder: folder)
+        folder = Self.unets[name] ?? Self.transformers[name] ?? "\(Self.ownFolder)/\(name)"
+        stableDiffusion =
+            DurableFolder.isFolder("\(folder)/unet") ? try StableDiffusionConfiguration(folder: folder) : nil
         description = try JSONDecoder().decode(
             Description.self, from: Data(contentsOf: URL(filePath: "\(folder)/expected.json")))
         tensors = try SafetensorsFile(path: "\(folder)/expected.safetensors")
@@ -127,6 +142,13 @@ struct PipelineFixture {
 
     /// Recorded whole numbers.
     func integers(_ name: String) throws -> [Int] { try tensors.values(name, as: Int64.self).map { Int($0) } }
+
+    func has(_ name: String) -> Bool { tensors.entries[name] != nil }
+
+    /// Recorded numbers, whole or not.
+    func numbers(_ name: String) throws -> [Float] {
+        tensors.entries[name]?.type == .int64 ? try integers(name).map(Float.init) : try tensors.values(name)
+    }
 
     /// Expects a number to be the recorded one.
     func expect(
@@ -175,18 +197,19 @@ struct PipelineFixture {
 
     /// Expects named tensors, whose names may come in any order, to be those of a recorded table.
     ///
-    /// The error is a share of `unit` or, without one, of the tensor's norm; for a tensor that should vanish, of a millionth of
-    /// the largest norm.
+    /// The error is a share of `unit` or, without one, of the tensor's norm; for a tensor that should vanish, of `vanishingShare`
+    /// of the largest norm. With `isPart`, the table may have more rows.
     func expect(
         _ found: [(name: String, value: Tensor)], equalTable table: String, names: [String], within tolerance: Double,
-        unit: ((Tensor) -> Double)? = nil, sourceLocation: SourceLocation = #_sourceLocation
+        unit: ((Tensor) -> Double)? = nil, vanishingShare: Double = 1e-6, isPart: Bool = false,
+        sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
         let rows: [Double] = try tensors.values(table)
         try #require(
-            rows.count == 2 * names.count && Set(found.map(\.name)) == Set(names), "\(table)",
+            rows.count == 2 * names.count && (isPart || Set(found.map(\.name)) == Set(names)), "\(table)",
             sourceLocation: sourceLocation)
         let places = Dictionary(uniqueKeysWithValues: names.enumerated().map { ($1, 2 * $0) })
-        let smallest = 1e-6 * (names.indices.map { rows[2 * $0] }.max() ?? 0)
+        let smallest = vanishingShare * (names.indices.map { rows[2 * $0] }.max() ?? 0)
         var worst = (error: 0.0, name: "")
         for (name, value) in found {
             let place = try #require(places[name])

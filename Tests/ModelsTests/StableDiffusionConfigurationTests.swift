@@ -79,7 +79,7 @@ struct StableDiffusionConfigurationTests {
     @Test(
         "Settings that are not implemented are refused with file, key and value",
         arguments: [
-            ("model_index.json", "_class_name", "\"StableDiffusion3Pipeline\""),
+            ("model_index.json", "_class_name", "\"FluxPipeline\""),
             ("model_index.json", "text_encoder_2", "[null, null]"),
             ("model_index.json", "vae", "[\"diffusers\", \"AutoencoderTiny\"]"),
             ("scheduler/scheduler_config.json", "_class_name", "\"FlowMatchEulerDiscreteScheduler\""),

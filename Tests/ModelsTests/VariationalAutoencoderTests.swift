@@ -14,7 +14,8 @@ import Testing
 
         init(_ name: String, precision: DMDKernels.ElementType = .float32) throws {
             fixture = try PipelineFixture(name)
-            network = VariationalAutoencoder(fixture.model.autoencoder)
+            network = VariationalAutoencoder(
+                try #require(try ModelFolder(path: fixture.folder).pipeline as? any VariationalPipeline).vae)
             weights = try network.loadWeights(
                 fixture.weights("vae/diffusion_pytorch_model"), precision: precision)
         }
@@ -27,7 +28,9 @@ import Testing
         }
     }
 
-    @Test("Latents of images, and images of latents, equal those of diffusers", arguments: PipelineFixture.names)
+    @Test(
+        "Latents of images, and images of latents, equal those of diffusers",
+        arguments: PipelineFixture.names + PipelineFixture.transformerNames)
     func output(name: String) throws {
         let subject = try Subject(name)
         let (fixture, network, tolerance) = (subject.fixture, subject.network, PipelineFixture.Tolerance.images)
@@ -39,7 +42,9 @@ import Testing
         try fixture.expect(images, equals: "vae.decoded", within: tolerance)
     }
 
-    @Test("Gradients by weights, images and latents equal those of PyTorch", arguments: PipelineFixture.names)
+    @Test(
+        "Gradients by weights, images and latents equal those of PyTorch",
+        arguments: PipelineFixture.names + PipelineFixture.transformerNames)
     func gradients(name: String) throws {
         let subject = try Subject(name)
         let (fixture, network, layout) = (subject.fixture, subject.network, subject.network.layout)
@@ -80,6 +85,15 @@ import Testing
         let scaled = Tensor(try fixture.tensor("vae.latents").elements.map { $0 * 0.18215 }, mean.shape)
         try fixture.expect(
             network.decode(scaled, weights), equals: "vae.decoded", within: PipelineFixture.Tolerance.images)
+    }
+
+    @Test("SD 3 shifts its latents before it scales them")
+    func shift() throws {
+        let subject = try Subject("transformers/tiny-sd3")
+        let images = try subject.fixture.tensor("vae.image")
+        let latents = subject.network.encode(images, noise: { Tensor(repeating: 0, $0) }, subject.weights)
+        let means = Tensor(latents.elements.map { $0 / 1.5305 + 0.0609 }, latents.shape)
+        try subject.fixture.expect(means, equals: "vae.mean", within: PipelineFixture.Tolerance.images)
     }
 
     @Test("The logarithm of a variance is limited to -30...20")

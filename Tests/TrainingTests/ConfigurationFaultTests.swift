@@ -26,6 +26,14 @@ struct ConfigurationFaultTests {
         #expect(faults("teacher: {weights: sd-v1.5, steps: 0}").first?.contains("teacher.steps: 0 is less") == true)
     }
 
+    @Test("A judge that is missing, and more steps of DDIM than levels, are found before a run")
+    func evaluation() {
+        #expect(faults("evaluate: {features: nobody/none}").first?.hasSuffix("or run: hf download nobody/none") == true)
+        #expect(
+            faults("teacher: {sampler: ddim}\nevaluate: {teacherHeunSteps: 1001}").first?.contains("ddim has 1000")
+                == true)
+    }
+
     private static let project = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
         .standardizedFileURL
 

@@ -3,6 +3,7 @@ import DMDFiles
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport
+import Foundation
 import Logging
 import Testing
 
@@ -34,6 +35,8 @@ struct InLoopEvaluationTests {
         var configuration = TinyRun(folder: run.folder).configuration
         configuration.evaluate.everyStudentUpdates = 1
         configuration.evaluate.inLoopImages = 70
+        configuration.evaluate.features =
+            URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../ModelsTests/Fixtures/dinov2").path
         return configuration
     }
 
@@ -52,5 +55,12 @@ struct InLoopEvaluationTests {
         let best = try #require(try store.best())
         let lowest = found[0].map(\.value).min()
         #expect(best.distance == lowest)
+
+        let texts = try runs.map { try Data(contentsOf: URL(filePath: $0.layout.evaluation)) }
+        let result = try JSONDecoder().decode(ClassImageResult.self, from: texts[0])
+        let curve = try Journal.reading(path: runs[1].layout.journal).metric("dinov2_distance", stage: "distil")
+        #expect(texts[0] == texts[1] && curve.count == 2 && curve.last?.value == result.student.dinov2Distance)
+        #expect(try #require(result.dinov2?.distanceOfData) < #require(result.teacher.dinov2Distance))
+        #expect(result.summary.text.contains("DINOv2 distance"))
     }
 }

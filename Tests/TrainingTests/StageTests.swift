@@ -162,3 +162,27 @@ private func expectSteadyPool(_ stage: some TrainingStage, _ kinds: [StepKind]) 
     for step in 2..<6 { for kind in kinds { try run(step, kind) } }
     #expect(StoragePool.allocatedByteCount == settled)
 }
+
+@Test("The critic moves its share of the way to the student after each of the student's updates")
+private func criticPull() throws {
+    func weights(pull: Double) throws -> (student: [Float], critic: [Float]) {
+        let run = TinyRun()
+        var settings = run.configuration.distil
+        settings.criticPull = pull
+        let networks = DistillationStage(
+            settings, denoiser: run.denoiser, trained: try run.teacherStage().average, classes: 10,
+            images: try run.images(), seed: 1
+        ).networks
+        let gradient = Tensor(repeating: 1, networks[0].optimizer.weights.values.shape)
+        _ = networks[0].update(by: ParameterValues(gradient), scale: 1, learningRate: 0.1)
+        return (networks[0].optimizer.weights.values.elements, networks[1].optimizer.weights.values.elements)
+    }
+    let (still, pulled) = (try weights(pull: 0), try weights(pull: 0.25))
+    let count = still.student.count
+    // Rounding of weights of up to 4.
+    #expect(
+        (0..<count).allSatisfy {
+            abs(pulled.critic[$0] - (0.75 * still.critic[$0] + 0.25 * still.student[$0])) < 1e-6
+        })
+    #expect(pulled.critic[count...] == still.critic[count...], "the head stays")
+}

@@ -98,7 +98,7 @@ struct StudentModelTests {
     func adapterNames() throws {
         let subject = try Self.adapters.get()
         let path = subject.folder + "/lora.safetensors"
-        let (_, tensors) = try subject.export.writeAdapters(to: path, alpha: 6)
+        let (_, tensors) = try subject.export.writeAdapters(to: path, alpha: 6, names: .kohya(prefix: "lora_unet_"))
         let file = try SafetensorsFile(path: path)
         #expect(file.entries.count == tensors && tensors == subject.export.tensors.count / 2 * 3)
         let layer = "lora_unet_mid_block_attentions_0_transformer_blocks_0_attn1_to_out_0"

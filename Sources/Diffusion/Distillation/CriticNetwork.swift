@@ -196,9 +196,9 @@ struct CallAwareNetwork: Backbone {
     var isMadeOfKernels: Bool { network.isMadeOfKernels }
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
-        let embedding = network.embed(noiseLevels, condition, weights)
-        let vector = vectors(call, count: noiseLevels.count, weights)
-        return Embedding(add(embedding.vector, vector), text: embedding.text)
+        var embedding = network.embed(noiseLevels, condition, weights)
+        embedding.vector = add(embedding.vector, vectors(call, count: noiseLevels.count, weights))
+        return embedding
     }
 
     func callAsFunction(

@@ -79,6 +79,14 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// Highest index of the distribution-matching loss, inclusive (the paper: 980).
     package var maxIndex = 800
 
+    /// Moves the levels of the matching loss and of the critic's denoising loss within these bounds; above 1 towards more
+    /// noise. See ``shiftedIndex(in:at:)``.
+    package var levelShift = 1.0
+
+    /// After each student update, the critic's weights move this share of the way to the student's (Ge et al. 2025,
+    /// SenseFlow, "implicit distribution alignment"; there 0.02). So the critic lags less.
+    package var criticPull = 0.0
+
     /// Student and critic are low-rank adapters of this rank on the frozen teacher (LoRA). 0: they are separate
     /// networks.
     package var loraRank = 0
@@ -169,6 +177,18 @@ package struct DistillationConfiguration: Sendable, Equatable {
         let next = Float(studentSigmas[call + 1])
         let first = (minIndex...maxIndex).first { schedule.sigma($0) >= next }
         return (first ?? maxIndex)...maxIndex
+    }
+
+    /// The level at a quantile, from 0 to below 1, of the shifted distribution within a range.
+    ///
+    /// Formula (Esser et al. 2024, equation 23): t = k s / (1 + (k - 1) s) for k = `levelShift` and an even s, where t is
+    /// index / 1000. With a flow schedule, this multiplies the schedule's own shift by k.
+    package func shiftedIndex(in range: ClosedRange<Int>, at quantile: Float) -> Int {
+        func shifted(_ s: Double, by k: Double) -> Double { k * s / (1 + (k - 1) * s) }
+        let levels = Double(NoiseSchedule.levels)
+        let ends = [range.lowerBound, range.upperBound + 1].map { shifted(Double($0) / levels, by: 1 / levelShift) }
+        let index = Int(levels * shifted(ends[0] + Double(quantile) * (ends[1] - ends[0]), by: levelShift))
+        return min(max(index, range.lowerBound), range.upperBound)
     }
 
     /// True if there is a GAN. Then the head is trained, and it trains the student.

@@ -5,8 +5,14 @@ package struct NoiseDraw {
     package let indices: [Int]
     /// `[N, H, W, C]`.
     package let noise: Tensor
+    private let givenSigmas: [Float]?
 
-    package init(indices: [Int], noise: Tensor) { (self.indices, self.noise) = (indices, noise) }
+    package init(indices: [Int], noise: Tensor) { (self.indices, self.noise, givenSigmas) = (indices, noise, nil) }
+
+    /// Levels between those of a schedule, as other programs draw them. It has no indices.
+    package init(sigmas: [Float], noise: Tensor) { (indices, self.noise, givenSigmas) = ([], noise, sigmas) }
+
+    func sigmas(_ schedule: NoiseSchedule) -> [Float] { givenSigmas ?? schedule.sigmas(indices) }
 }
 
 /// The start of the student's call in a step. It also says which of its calls that is, counted from 0.
@@ -85,6 +91,14 @@ package struct DistillationDraws {
                 .integer(in: 0...configuration.studentSigmas.count - 1, step: step, sample: 0))
         // The critic trains at the same noise levels at which it is used.
         let compared = configuration.matchingIndices(call: call, schedule)
+        func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
+            guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared) }
+            let stream = RandomStream(seed: seed, purpose: index)
+            let indices = (0..<count).map {
+                configuration.shiftedIndex(in: compared, at: stream.uniform(step: step, sample: firstSample + $0))
+            }
+            return NoiseDraw(indices: indices, noise: noise(noisePurpose))
+        }
         let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
         // there.
@@ -100,9 +114,9 @@ package struct DistillationDraws {
         }
         self.init(
             student: student, condition: condition, realImages: realImages, realCondition: realCondition,
-            matching: updatesStudent && matches ? draw(.matchingIndex, .matchingNoise, compared) : nil,
+            matching: updatesStudent && matches ? comparedDraw(.matchingIndex, .matchingNoise) : nil,
             studentGAN: updatesStudent && usesGAN ? draw(.studentGANIndex, .studentGANNoise, judged) : nil,
-            critic: matches ? draw(.criticIndex, .criticNoise, compared) : nil,
+            critic: matches ? comparedDraw(.criticIndex, .criticNoise) : nil,
             realGAN: usesGAN ? draw(.realGANIndex, .realGANNoise, judged) : nil,
             fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
     }

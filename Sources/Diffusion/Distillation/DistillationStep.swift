@@ -106,7 +106,7 @@ package struct DistillationStep: Sendable {
         var matching: StudentResult.Matching?
         var compared: StudentObservation.Matching?
         if let draw = draws.matching {
-            let sigma = schedule.sigmas(draw.indices)
+            let sigma = draw.sigmas(schedule)
             let noisy = noised(images.detached, sigma: sigma, noise: draw.noise)
             let conditional = teacher(noisy, sigma: sigma, condition: draws.condition, .frozen(networks.teacher))
             let teacherDenoised = teacher.guided(
@@ -134,7 +134,7 @@ package struct DistillationStep: Sendable {
             // The head judges a copy of the images on its own tape, because the gradient at the images is a result too.
             let judged = Tape()
             let copy = judged.input(images.value)
-            let sigma = schedule.sigmas(draw.indices)
+            let sigma = draw.sigmas(schedule)
             let logits = critic.logits(
                 noised(copy, sigma: sigma, noise: draw.noise), sigma: sigma, condition: draws.condition,
                 call: draws.student.call, .frozen(networks.critic))
@@ -202,7 +202,7 @@ package struct DistillationStep: Sendable {
         let weights = BoundWeights.tracked(networks.critic, on: tape, gradient: gradient)
         // The backward pass of each term ends before the next term starts, so that memory only holds one pass.
         let denoisingLoss = draws.critic.map { draw in
-            let sigma = schedule.sigmas(draw.indices)
+            let sigma = draw.sigmas(schedule)
             let denoised = critic.denoiser(ofCall: draws.student.call)(
                 noised(Variable(images), sigma: sigma, noise: draw.noise), sigma: sigma, condition: draws.condition,
                 weights)
@@ -218,7 +218,7 @@ package struct DistillationStep: Sendable {
         func judge(
             _ images: Tensor, _ condition: Condition, _ draw: NoiseDraw, _ target: AdversarialTarget
         ) -> (loss: Float, meanLogit: Float) {
-            let sigma = schedule.sigmas(draw.indices)
+            let sigma = draw.sigmas(schedule)
             let noisy = noised(Variable(images), sigma: sigma, noise: draw.noise)
             let logits = critic.logits(
                 noisy, sigma: sigma, condition: condition, call: draws.student.call, weights)

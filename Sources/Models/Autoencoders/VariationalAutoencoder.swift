@@ -7,29 +7,30 @@ import Glibc
 package struct VariationalAutoencoder: Sendable {
     package let layout: ParameterLayout
     private let pixelsPerLatent: Int
-    private let scalingFactor: Float
+    private let scalingFactor: Float, shiftFactor: Float
     private let encoder: Encoder
-    private let outputMoments: ConvolutionLayer
-    private let inputLatents: ConvolutionLayer
+    private let outputMoments: ConvolutionLayer?
+    private let inputLatents: ConvolutionLayer?
     private let decoder: Decoder
 
     package init(_ configuration: AutoencoderConfiguration) {
         pixelsPerLatent = configuration.pixelsPerLatent
-        scalingFactor = Float(configuration.scalingFactor)
+        (scalingFactor, shiftFactor) = (Float(configuration.scalingFactor), Float(configuration.shiftFactor))
         let latents = configuration.latentChannels
         var layout = ParameterLayout()
         encoder = Encoder(&layout, configuration)
-        outputMoments = ConvolutionLayer(
-            &layout, "quant_conv", inputs: 2 * latents, outputs: 2 * latents, kernel: 1, padding: 0)
-        inputLatents = ConvolutionLayer(
-            &layout, "post_quant_conv", inputs: latents, outputs: latents, kernel: 1, padding: 0)
+        func pointwise(_ name: String, _ channels: Int) -> ConvolutionLayer {
+            ConvolutionLayer(&layout, name, inputs: channels, outputs: channels, kernel: 1, padding: 0)
+        }
+        outputMoments = configuration.hasQuantConvolution ? pointwise("quant_conv", 2 * latents) : nil
+        inputLatents = configuration.hasPostQuantConvolution ? pointwise("post_quant_conv", latents) : nil
         decoder = Decoder(&layout, configuration)
         self.layout = layout
     }
 
     /// The latents of images in -1...1, drawn from their distribution with unit noise.
     ///
-    /// Formula: f (mean + e^(v/2) noise), f the scaling factor and v the logarithm of the variance, held in -30...20.
+    /// Formula: f (mean + e^(v/2) noise - shift), f the scaling factor and v the logarithm of the variance, held in -30...20.
     /// `noise` makes unit noise of a shape. Shapes: images `[N, H, W, 3]`, noise and result `[N, h, w, C]`.
     package func encode(_ images: Tensor, noise: (Shape) -> Tensor, _ weights: NetworkWeights) -> Tensor {
         let moments = moments(Variable(images), .frozen(weights)).value
@@ -38,14 +39,15 @@ package struct VariationalAutoencoder: Sendable {
         let values = noise.buffer.enumerated().map { index, noise in
             let place = index / channels * 2 * channels + index % channels
             let (mean, logVariance) = (moments.buffer[place], moments.buffer[place + channels])
-            return scalingFactor * (mean + exp(min(max(logVariance, -30), 20) / 2) * noise)
+            return scalingFactor * (mean + exp(min(max(logVariance, -30), 20) / 2) * noise - shiftFactor)
         }
         return Tensor(values, noise.shape)
     }
 
     /// Images `[N, H, W, 3]`, about in -1...1, of latents `[N, h, w, C]` as ``encode(_:noise:_:)`` gives them.
     package func decode(_ latents: Tensor, _ weights: NetworkWeights) -> Tensor {
-        images(scale(Variable(latents), by: 1 / scalingFactor), .frozen(weights)).value
+        let unscaled = Tensor(latents.elements.map { $0 * (1 / scalingFactor) + shiftFactor }, latents.shape)
+        return images(Variable(unscaled), .frozen(weights)).value
     }
 
     /// The means of the latents, and in the second half of the channels the logarithms of their variances; nothing is
@@ -59,14 +61,15 @@ package struct VariationalAutoencoder: Sendable {
             "VariationalAutoencoder: images \(images.shape), but sides must be multiples of \(pixelsPerLatent)")
         return weights.compute("encoder", [images]) { images, weights in
             let encoded = encoder(convert(images[0], to: weights.precision), weights)
-            return [outputMoments(encoded, weights, as: .float32)]
+            return [outputMoments?(encoded, weights, as: .float32) ?? convert(encoded, to: .float32)]
         }[0]
     }
 
     /// Images of latents that are not scaled. Shapes as in ``decode(_:_:)``.
     package func images(_ latents: Variable, _ weights: BoundWeights) -> Variable {
         weights.compute("decoder", [latents]) { latents, weights in
-            [decoder(inputLatents(convert(latents[0], to: weights.precision), weights), weights)]
+            let read = convert(latents[0], to: weights.precision)
+            return [decoder(inputLatents?(read, weights) ?? read, weights)]
         }[0]
     }
 }
@@ -233,12 +236,17 @@ package struct AutoencoderConfiguration: Sendable, Equatable {
     package let normGroups: Int
     /// Latents are the encoder's output times this, which gives them about unit variance.
     package let scalingFactor: Double
+    /// This is subtracted before.
+    package var shiftFactor = 0.0
+    /// The 1x1 convolutions after the encoder and before the decoder.
+    package var hasQuantConvolution = true, hasPostQuantConvolution = true
     /// How many pixels a latent has along a side.
     package var pixelsPerLatent: Int { 1 << (channels.count - 1) }
 }
 
 extension AutoencoderConfiguration {
-    init(_ file: JSONFile) throws(ModelFolderError) {
+    /// `isShifted` says whether diffusers' pipeline applies `shift_factor`.
+    init(_ file: JSONFile, isShifted: Bool = false) throws(ModelFolderError) {
         channels = try file.counts("block_out_channels")
         try file.require([
             "down_block_types": .list(channels.map { _ in "DownEncoderBlock2D" }),
@@ -247,9 +255,12 @@ extension AutoencoderConfiguration {
         try file.require(
             [
                 "act_fn": "silu", "in_channels": 3, "latents_mean": .null, "latents_std": .null,
-                "mid_block_add_attention": true, "out_channels": 3, "shift_factor": .null, "use_post_quant_conv": true,
-                "use_quant_conv": true,
+                "mid_block_add_attention": true, "out_channels": 3,
             ], orAbsent: true)
+        if !isShifted { try file.require(["shift_factor": .null], orAbsent: true) }
+        shiftFactor = try file.number("shift_factor", in: -100...100) ?? 0
+        hasQuantConvolution = try file.flag("use_quant_conv", default: true)
+        hasPostQuantConvolution = try file.flag("use_post_quant_conv", default: true)
         latentChannels = try file.count("latent_channels")
         blocks = try file.count("layers_per_block")
         normGroups = try file.divisor("norm_num_groups", of: channels)

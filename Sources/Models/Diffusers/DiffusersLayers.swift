@@ -54,17 +54,18 @@ struct AttentionLayer: Sendable {
     }
 
     /// Attention of x to itself or to `context`, plus `addend`. With `isCausal`, a token sees only itself and those
-    /// before.
+    /// before. `lengths` `[N]` says how many tokens of the context come before its padding.
     ///
     /// Shapes: x, addend and result `[N, ..., channels]`, context `[N, ..., contextChannels]`.
     func callAsFunction(
-        _ x: Variable, to context: Variable? = nil, isCausal: Bool = false, _ weights: BoundWeights,
+        _ x: Variable, to context: Variable? = nil, lengths: Tensor? = nil, isCausal: Bool = false,
+        _ weights: BoundWeights,
         adding addend: consuming Variable?
     ) -> Variable {
         let context = context ?? x
         let found = attention(
             queries(x, weights), keys: keys(context, weights), values: values(context, weights), heads: heads,
-            isCausal: isCausal)
+            isCausal: isCausal, keyCounts: lengths)
         return result(found, weights, adding: addend)
     }
 }

@@ -29,6 +29,9 @@ package struct JSONFile {
 
     package subscript(key: String) -> JSONValue? { values[key] }
 
+    /// False if the key is absent or null.
+    func has(_ key: String) -> Bool { values[key] ?? .null != .null }
+
     /// The file as JSON, with other values for some keys.
     func json(changing changes: [String: JSONValue]) -> String {
         JSONValue.file(values.merging(changes) { $1 })
@@ -64,6 +67,15 @@ package struct JSONFile {
         case .flag(let flag): return flag
         default: throw refusal(key, supported: "true or false")
         }
+    }
+
+    /// Nil if the key is absent or null.
+    func number(_ key: String, in range: ClosedRange<Double>) throws(ModelFolderError) -> Double? {
+        guard has(key) else { return nil }
+        guard case .number(let number) = values[key], range.contains(number) else {
+            throw refusal(key, supported: "a number from \(range.lowerBound) to \(range.upperBound)")
+        }
+        return number
     }
 
     /// A whole number above 0.

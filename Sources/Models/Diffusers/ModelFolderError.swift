@@ -4,6 +4,10 @@ import DMDFiles
 package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertible {
     /// There is no folder, or it does not hold a model.
     case notModel(path: String)
+    /// Neither a folder nor a model in Hugging Face's cache has this name.
+    case notInCache(name: String)
+    /// A model of classes got a prompt that names none, or several. `cure` says what would do.
+    case noClass(path: String, prompt: String, cure: String)
     /// A file is not there, or this user may not read it.
     case missing(path: String)
     /// The weights of a part are only there in PyTorch's old format, which can carry foreign code.
@@ -28,6 +32,10 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
         switch self {
         case .notModel(let path):
             "\(path) is not the folder of a model, as it has no model_index.json; correct the path"
+        case .notInCache(let name):
+            "\(name) is neither a folder nor in Hugging Face's cache; correct the path, or run: hf download \(name)"
+        case .noClass(let path, let prompt, let cure):
+            "\(path) draws classes, and \(prompt.debugDescription) does not name one; write \(cure)"
         case .missing(let path):
             "\(path) is missing or cannot be read; copy the model's whole folder again, or check its permissions"
         case .pickled(let path):

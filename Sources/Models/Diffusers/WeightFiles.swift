@@ -130,8 +130,12 @@ package enum SingleFileModel {
 
     /// `names` has the names of the tensors. Nil if they may be those of this project.
     private static func cure(_ path: String, names: String) -> String? {
-        if names.contains("double_blocks.") || names.contains("joint_blocks.") {
-            return "is not a model that dmd2 supports; use Stable Diffusion v1.5 or SDXL"
+        if names.contains("double_blocks.") {
+            return "is not a model that dmd2 supports; use Stable Diffusion v1.5 or SDXL, SD 3, PixArt-Σ or DiT"
+        }
+        if names.contains("joint_blocks.") {
+            return
+                "is Stable Diffusion 3 in one file, but dmd2 reads folders; download the model's folder for diffusers"
         }
         if names.contains("model.diffusion_model.") {
             return "is a whole Stable Diffusion in one file, but dmd2 reads folders; make one and name it: "
@@ -141,7 +145,7 @@ package enum SingleFileModel {
             return "is a LoRA file, an addition to a model; put both into one folder and name it: "
                 + command(path, "merged", "--into MODEL")
         }
-        if ["down_blocks.", "text_model.", "quant_conv.", "control_model.", "emb_params"].contains(
+        if ["down_blocks.", "pos_embed.proj.", "text_model.", "quant_conv.", "control_model.", "emb_params"].contains(
             where: names.contains)
         {
             return "is only a part of a model, or an addition to one; name the model's whole folder"

@@ -14,6 +14,9 @@ package struct ModelFiles: Sendable, Equatable {
         }
     }
 
+    /// True if there is a folder for the part.
+    func has(_ part: String) -> Bool { DurableFolder.isFolder("\(path)/\(part)") }
+
     package func json(_ name: String) throws(ModelFolderError) -> JSONFile { try JSONFile("\(path)/\(name)") }
 
     /// Opens the files with the weights of a part, and returns the result of `body`.
@@ -56,7 +59,7 @@ package struct ModelFiles: Sendable, Equatable {
     /// Publishers often add the same weights in other formats. Only those that this program reads are among them.
     func all(of part: String) throws(ModelFolderError) -> [(path: String, name: String)] {
         let folder = "\(path)/\(part)"
-        guard part == "vae" || part.hasPrefix("text_encoder") else {
+        guard has(part), part == "vae" || part.hasPrefix("text_encoder") else {
             let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
             return names.sorted().map { ("\(folder)/\($0)", $0) }
         }

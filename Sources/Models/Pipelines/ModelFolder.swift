@@ -49,6 +49,9 @@ package struct ModelFolder: Sendable {
     /// The sides of pictures, in pixels: usually this, and always a multiple of `pictureUnit`.
     package var pictureSide: Int { resolution * pipeline.latents.pixelsPerLatent }
     package var pictureUnit: Int { pipeline.latents.unit * pipeline.latents.pixelsPerLatent }
+    package var largestPictureSide: Int {
+        max(pipeline.latents.largestSide, resolution) * pipeline.latents.pixelsPerLatent
+    }
 
     /// Prompts as the denoiser reads them, for pictures of this size in pixels.
     package func encode(
@@ -95,8 +98,8 @@ package struct ModelFolder: Sendable {
         }
     }
 
-    /// Latents that the denoiser draws in `steps` steps, as the scheduler says: by DDIM or, with a student, in the few
-    /// steps that it was trained for. `progress` is called after each.
+    /// Latents that the denoiser draws in `steps` steps, as the scheduler says; a student adds new noise after
+    /// each. Then `progress` is called.
     ///
     /// `guidance` is the scale of `Denoiser.guided`. `noise` returns the noise for a call by its number, as for a
     /// `StudentSampler`. Shapes: noise and result `[N, h, w, C]`. Traps: with more than `scheduler.maximumSteps`.
@@ -104,13 +107,12 @@ package struct ModelFolder: Sendable {
         _ denoiser: Denoiser, _ weights: NetworkWeights, condition: Condition, steps: Int, guidance: Float,
         noise: (Int) -> Tensor, progress: () -> Void = {}
     ) -> Tensor {
-        let sigmas = scheduler.sigmas(steps)
         if scheduler.isStudent {
-            return StudentSampler(denoiser: denoiser, sigmas: sigmas, guidance: guidance)
+            return StudentSampler(denoiser: denoiser, sigmas: scheduler.sigmas(steps), guidance: guidance)
                 .sample(weights, condition: condition, noise: noise, progress: progress)
         }
-        return DDIMSampler(sigmas: sigmas + [denoiser.schedule.sigma(0)], guidance: guidance)
-            .sample(denoiser, weights, noise: noise(0), condition: condition, progress: progress)
+        return scheduler.teacherSampler(steps: steps, guidance: guidance)
+            .sample(denoiser, weights, noise: noise(0), condition: condition) { _, _ in progress() }
     }
 
     package func autoencoder(
@@ -137,7 +139,7 @@ package struct ModelFolder: Sendable {
     /// Schedulers of such models look like those of others. So only the name of the folder, and those that its files
     /// remember, can tell.
     package var signOfStudent: String? {
-        if scheduler.isStudent { return "is itself a student, which draws in a few steps (LCMScheduler)" }
+        if scheduler.isStudent { return "is itself a student, which draws in a few steps (\(scheduler.className))" }
         let remembered = ["model_index.json", "\(pipeline.denoiserFolder)/config.json"].compactMap { file -> String? in
             guard case .text(let name) = (try? files.json(file))?["_name_or_path"] else { return nil }
             return name

@@ -1,4 +1,5 @@
 package import DMDDiffusion
+import DMDFiles
 package import DMDKernels
 
 /// A kind of model that draws pictures of texts, as diffusers publishes it: text encoders, a denoiser of latents, an
@@ -23,9 +24,61 @@ package protocol Pipeline: Sendable {
     var scheduler: any Scheduler { get }
 
     /// Reads the autoencoder with its weights.
-    func autoencoder(precision: ElementType) throws(ModelFolderError) -> any Autoencoder
+    func autoencoder(precision: DMDKernels.ElementType) throws(ModelFolderError) -> any Autoencoder
     /// Throws the same errors, but reads no weights.
     func checkAutoencoder() throws(ModelFolderError)
+
+    /// The guidance with which a teacher draws unless somebody asks for another.
+    var standardGuidance: Float { get }
+    /// What changes in the denoiser's `config.json` for a student of latents with this side.
+    func studentConfiguration(resolution: Int) -> [String: JSONValue]
+    var adapterNames: AdapterNames { get }
+    var usage: DiffusersUsage { get }
+}
+
+extension Pipeline {
+    package var standardGuidance: Float { 7.5 }
+    package func studentConfiguration(resolution: Int) -> [String: JSONValue] {
+        ["sample_size": .number(Double(resolution))]
+    }
+    package var adapterNames: AdapterNames { .peft(prefix: denoiserFolder + ".") }
+    package var usage: DiffusersUsage { DiffusersUsage() }
+}
+
+/// A pipeline with an `AutoencoderKL` in its folder `vae`.
+package protocol VariationalPipeline: Pipeline {
+    var files: ModelFiles { get }
+    var vae: AutoencoderConfiguration { get }
+}
+
+extension VariationalPipeline {
+    package func autoencoder(precision: DMDKernels.ElementType) throws(ModelFolderError) -> any Autoencoder {
+        let network = VariationalAutoencoder(vae)
+        let weights = try files.reading("vae") { files throws(CheckpointError) in
+            try network.loadWeights(files, precision: precision)
+        }
+        return LoadedVariationalAutoencoder(network, weights)
+    }
+
+    package func checkAutoencoder() throws(ModelFolderError) {
+        try files.reading("vae", VariationalAutoencoder(vae).checkWeights)
+    }
+}
+
+/// How other programs name the adapters of a layer NAME in a LoRA file.
+package enum AdapterNames: Sendable {
+    /// `PREFIX NAME.lora_down.weight`, `.lora_up.weight` and a scalar `.alpha`, with `_` for each point in NAME.
+    case kohya(prefix: String)
+    /// `PREFIX NAME.lora_A.weight` and `.lora_B.weight`. There is no alpha, so B includes the scale.
+    case peft(prefix: String)
+}
+
+/// How people draw with a student in diffusers.
+package struct DiffusersUsage: Sendable {
+    /// A prompt that the model understands, and the same in Python.
+    package var prompt = "a red fox in the snow", argument = "\"a red fox in the snow\""
+    /// Further arguments of `from_pretrained`, and of the call.
+    package var loading: [String] = [], drawing: [String] = []
 }
 
 /// The sizes of a model's latents.
@@ -36,9 +89,30 @@ package struct LatentShape: Sendable, Equatable {
     package let pixelsPerLatent: Int
     /// The denoiser can only read sides that are multiples of this.
     package let unit: Int
+    /// At most four times the side, since somebody may give pixels for latents by mistake.
+    package let largestSide: Int
+    /// True if diffusers cannot run a student of another side.
+    var studentsKeepSide = false
 
-    package init(side: Int, channels: Int, pixelsPerLatent: Int, unit: Int) {
+    package init(side: Int, channels: Int, pixelsPerLatent: Int, unit: Int, largestSide: Int? = nil) {
         (self.side, self.channels, self.pixelsPerLatent, self.unit) = (side, channels, pixelsPerLatent, unit)
+        self.largestSide = min(largestSide ?? .max, 4 * side)
+    }
+
+    /// Why a student cannot learn latents of this side.
+    func faults(ofResolution resolution: Int) -> [NetworkFault] {
+        let trained = "the model was trained with \(side) latents, which are \(pixelsPerLatent * side) pixels"
+        let problem: String? =
+            if studentsKeepSide, resolution != side {
+                "\(resolution) latents along a side are not \(side), the only size at which diffusers runs this model"
+            } else if !resolution.isMultiple(of: unit) {
+                "\(resolution) latents along a side are not a multiple of \(unit); the model was trained with \(side)"
+            } else if resolution > largestSide {
+                "\(resolution) latents along a side are \(pixelsPerLatent * resolution) pixels; \(trained)"
+            } else {
+                nil
+            }
+        return problem.map { [NetworkFault("data.resolution", $0)] } ?? []
     }
 }
 
@@ -54,13 +128,18 @@ package protocol TextEncoders: Sendable {
     /// How much of a prompt the encoders read, for people.
     var readableLength: String { get }
 
-    func states(of prompts: [String], precision: ElementType) throws(ModelFolderError) -> [EncodedText.States]
+    func states(of prompts: [String], precision: DMDKernels.ElementType) throws(ModelFolderError) -> [EncodedText
+        .States]
     /// `EncodedText.sizes` of whole pictures of this size in pixels.
     func sizes(height: Int, width: Int) -> [Float]
-    /// The prompts of which the encoders read only the beginning.
+    /// The prompts of which the encoders read only the beginning. Throws if they cannot read one at all.
     func tooLong(_ prompts: [String]) throws(ModelFolderError) -> [String]
     /// Finds files that are missing, cut off or of another model. Reads the tokenizers, but no weights.
     func check() throws(ModelFolderError)
+}
+
+extension TextEncoders {
+    package func sizes(height: Int, width: Int) -> [Float] { [] }
 }
 
 /// How a pipeline's denoiser was trained, and the noise levels at which it draws: `scheduler/scheduler_config.json`.
@@ -75,6 +154,8 @@ package protocol Scheduler: Sendable {
     ///
     /// Traps: if there are fewer than one or more than `maximumSteps`.
     func sigmas(_ count: Int) -> [Float]
+    /// How a teacher draws at these levels.
+    func teacherSampler(steps: Int, guidance: Float) -> DDIMSampler
 
     /// The scheduler of a student with a call at each of these noise levels, descending. Nil if diffusers has none.
     func ofStudent(sigmas: [Double]) -> (any Scheduler)?
@@ -82,4 +163,9 @@ package protocol Scheduler: Sendable {
     func studentSigmas(_ count: Int) -> [Float]
     /// The content of a student's file.
     var studentFile: [String: JSONValue] { get }
+}
+
+extension Scheduler {
+    /// The class of a student's scheduler in diffusers.
+    var className: String { if case .text(let name) = studentFile["_class_name"] { name } else { "" } }
 }

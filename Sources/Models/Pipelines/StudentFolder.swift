@@ -21,7 +21,7 @@ package struct StudentFolder {
         precondition(student.scheduler.isStudent, "StudentFolder: \(student.path) is no student")
         let (files, part) = (student.files, student.pipeline.denoiserFolder)
         let (index, scheduler) = (try files.json("model_index.json"), student.scheduler.studentFile)
-        var changes: [String: JSONValue] = ["scheduler": ["diffusers", scheduler["_class_name"] ?? .null]]
+        var changes: [String: JSONValue] = ["scheduler": ["diffusers", .text(student.scheduler.className)]]
         var copies: [(source: String, name: String)] = []
         for other in index.parts where other != part && other != "scheduler" {
             let found = try files.all(of: other)
@@ -37,7 +37,7 @@ package struct StudentFolder {
             (
                 "\(part)/config.json",
                 try files.json("\(part)/config.json")
-                    .json(changing: ["sample_size": .number(Double(student.resolution))])
+                    .json(changing: student.pipeline.studentConfiguration(resolution: student.resolution))
             ),
         ]
         denoiserFolder = part

@@ -35,7 +35,7 @@ package struct StableDiffusionConfiguration: Sendable, Equatable {
         unet = try UNetConfiguration(
             JSONFile("\(folder)/unet/config.json"), latentChannels: autoencoder.latentChannels,
             textWidth: textEncoders.map(\.width).reduce(0, +), pooledTextWidth: textEncoders.last?.projectionWidth)
-        scheduler = try SchedulerConfiguration(JSONFile("\(folder)/scheduler/scheduler_config.json"))
+        scheduler = try SchedulerConfiguration(JSONFile("\(folder)/scheduler/scheduler_config.json"), .stableDiffusion)
     }
 }
 
@@ -73,6 +73,11 @@ package struct UNetConfiguration: Sendable, Equatable {
     package let hasLinearProjections: Bool
     /// Nil for SD v1.5.
     package let addedCondition: AddedCondition?
+
+    func latents(pixelsPerLatent: Int) -> LatentShape {
+        LatentShape(
+            side: resolution, channels: latentChannels, pixelsPerLatent: pixelsPerLatent, unit: 1 << (levels.count - 1))
+    }
 }
 
 extension UNetConfiguration {
@@ -167,25 +172,7 @@ struct StableDiffusionFamily: NetworkFamily {
                 NetworkFault("network.type", "stableDiffusion needs the folder of a model; name it in teacher.weights")
             ]
         }
-        let unit = 1 << (unet.levels.count - 1)
-        guard configuration.resolution.isMultiple(of: unit) else {
-            return [
-                NetworkFault(
-                    "data.resolution",
-                    "\(configuration.resolution) latents along a side are not a multiple of \(unit); the model was "
-                        + "trained with \(unet.resolution)")
-            ]
-        }
-        // Somebody may give the size in pixels by mistake, which is eight times as large.
-        guard configuration.resolution <= 4 * unet.resolution else {
-            return [
-                NetworkFault(
-                    "data.resolution",
-                    "\(configuration.resolution) latents along a side are \(8 * configuration.resolution) pixels; the "
-                        + "model was trained with \(unet.resolution) latents, which are \(8 * unet.resolution) pixels")
-            ]
-        }
-        return []
+        return unet.latents(pixelsPerLatent: TinyAutoencoder.scale).faults(ofResolution: configuration.resolution)
     }
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone {

@@ -50,19 +50,18 @@ struct DiffusionTransformer: Backbone {
             : CaptionEncoder(&layout, channels: textChannels, mostWords: configuration.textWords, embedding: embedding)
         input = LinearLayer(&layout, "model.input", inputs: grid.readCount, outputs: channels)
         positions = layout.add("model.positions", [grid.tokenCount, channels], .normal(deviation: 0.1))
+        let parts = VectorParts(ModulatedBlock.vectorCount, channels: channels)
         blocks = (0..<configuration.blocks).map { index in
             let name = "model.transformer_blocks.\(index)"
             return (
-                ModulationLayer(
-                    &layout, name + ".norm1.linear", embedding: embedding, vectors: ModulatedBlock.vectorCount,
-                    channels: channels),
+                ModulationLayer(&layout, name + ".norm1.linear", embedding: embedding, parts),
                 ModulatedBlock(
                     &layout, name, channels: channels, heads: channels / Self.channelsPerHead,
                     textChannels: textChannels)
             )
         }
         lastModulation = ModulationLayer(
-            &layout, "model.norm_out.linear", embedding: embedding, vectors: 2, channels: channels)
+            &layout, "model.norm_out.linear", embedding: embedding, VectorParts(2, channels: channels))
         offset = LinearLayer(&layout, "model.offset", inputs: channels, outputs: grid.writtenCount, initializer: .zeros)
         gain = LinearLayer(&layout, "model.gain", inputs: channels, outputs: grid.writtenCount, initializer: .zeros)
         self.layout = layout

@@ -1,8 +1,8 @@
 import DMDKernels
 import DMDTensors
 
-/// A block of a diffusion transformer (Peebles and Xie 2023), with attention to a text as in PixArt (Chen et al. 2024). Its
-/// weights have diffusers' names.
+/// A block of a diffusion transformer (Peebles and Xie 2023), with attention to a text as in PixArt (Chen et al. 2024). With
+/// learned vectors it is the block of a vision transformer.
 ///
 ///     x += gate attn1(norm(x) (1 + scale) + shift)
 ///     x += attn2(x, text)
@@ -14,10 +14,17 @@ struct ModulatedBlock: Sendable {
 
     private let selfAttention: AttentionLayer
     private let textAttention: AttentionLayer?
-    private let hidden: LinearLayer, output: LinearLayer
+    private let mlp: ModulatedMLP
 
-    /// `textChannels` is the width of a text's states; 0: it reads none.
-    init(_ layout: inout ParameterLayout, _ name: String, channels: Int, heads: Int, textChannels: Int) {
+    init(_ selfAttention: AttentionLayer, _ mlp: ModulatedMLP) {
+        (self.selfAttention, textAttention, self.mlp) = (selfAttention, nil, mlp)
+    }
+
+    /// With diffusers' names. `textChannels` is the width of a text's states; 0: it reads none.
+    init(
+        _ layout: inout ParameterLayout, _ name: String, channels: Int, heads: Int, textChannels: Int,
+        mlpEpsilon: Float = epsilon
+    ) {
         selfAttention = AttentionLayer(
             &layout, name + ".attn1", .diffusers, channels: channels, heads: heads, hasBias: true)
         textAttention =
@@ -26,33 +33,73 @@ struct ModulatedBlock: Sendable {
             : AttentionLayer(
                 &layout, name + ".attn2", .diffusers, channels: channels, contextChannels: textChannels, heads: heads,
                 hasBias: true)
-        hidden = LinearLayer(&layout, name + ".ff.net.0.proj", inputs: channels, outputs: 4 * channels)
-        output = LinearLayer(&layout, name + ".ff.net.2", inputs: 4 * channels, outputs: channels)
+        mlp = ModulatedMLP(&layout, name + ".ff", channels: channels, epsilon: mlpEpsilon)
     }
 
-    /// Shapes: x and the result `[N, T, channels]`, each vector `[N, channels]`, text `[N, S, textChannels]`.
-    func callAsFunction(_ x: Variable, _ vectors: [Variable], text: Variable?, _ weights: BoundWeights) -> Variable {
+    /// Shapes: x and the result `[N, T, channels]`, each vector `[N, channels]`, text `[N, S, textChannels]`, its lengths
+    /// `[N]`.
+    func callAsFunction(
+        _ x: Variable, _ vectors: [Variable], text: Variable? = nil, textLengths: Tensor? = nil, _ weights: BoundWeights
+    ) -> Variable {
         let first = modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: Self.epsilon)
         var x = add(x, selfAttention(first, weights, adding: nil), gate: vectors[2])
-        if let textAttention, let text { x = textAttention(x, to: text, weights, adding: x) }
-        let second = modulatedNormalization(x, shift: vectors[3], scale: vectors[4], epsilon: Self.epsilon)
-        return add(x, output(gelu(hidden(second, weights), .tanh), weights), gate: vectors[5])
+        if let textAttention, let text { x = textAttention(x, to: text, lengths: textLengths, weights, adding: x) }
+        return mlp(x, vectors, weights)
     }
+}
+
+/// The second half of a ``ModulatedBlock``.
+struct ModulatedMLP: Sendable {
+    let hidden: LinearLayer, output: LinearLayer
+    let activation: GELU
+    let epsilon: Float
+
+    /// `vectors` are those of the whole block.
+    func callAsFunction(_ x: Variable, _ vectors: [Variable], _ weights: BoundWeights) -> Variable {
+        let read = modulatedNormalization(x, shift: vectors[3], scale: vectors[4], epsilon: epsilon)
+        return add(x, output(gelu(hidden(read, weights), activation), weights), gate: vectors[5])
+    }
+}
+
+extension ModulatedMLP {
+    /// diffusers' `FeedForward`.
+    init(_ layout: inout ParameterLayout, _ name: String, channels: Int, epsilon: Float = ModulatedBlock.epsilon) {
+        hidden = LinearLayer(&layout, name + ".net.0.proj", inputs: channels, outputs: 4 * channels)
+        output = LinearLayer(&layout, name + ".net.2", inputs: 4 * channels, outputs: channels)
+        (activation, self.epsilon) = (.tanh, epsilon)
+    }
+}
+
+/// Cuts the numbers of each sample into equal vectors. Blocks share one, since its tables are large.
+struct VectorParts: Sendable {
+    /// The numbers of all vectors together.
+    let total: Int
+    private let vectors: [Selection]
+
+    init(_ count: Int, channels: Int) {
+        total = count * channels
+        vectors = (0..<count).map { Selection(Array($0 * channels..<($0 + 1) * channels), of: count * channels) }
+    }
+
+    /// Shapes: all `[N, ...]`, each vector `[N, channels]`.
+    func callAsFunction(_ all: Variable) -> [Variable] { vectors.map { $0(all) } }
+
+    /// One of them.
+    func callAsFunction(_ index: Int, of all: Variable) -> Variable { vectors[index](all) }
 }
 
 /// A linear layer that makes several vectors of an embedding. It starts at zero, so that a block starts as the identity.
 struct ModulationLayer: Sendable {
     private let layer: LinearLayer
-    private let vectors: [Selection]
+    private let parts: VectorParts
 
-    init(_ layout: inout ParameterLayout, _ name: String, embedding: Int, vectors count: Int, channels: Int) {
-        layer = LinearLayer(&layout, name, inputs: embedding, outputs: count * channels, initializer: .zeros)
-        vectors = (0..<count).map { Selection(Array($0 * channels..<($0 + 1) * channels), of: count * channels) }
+    init(_ layout: inout ParameterLayout, _ name: String, embedding: Int, _ parts: VectorParts) {
+        layer = LinearLayer(&layout, name, inputs: embedding, outputs: parts.total, initializer: .zeros)
+        self.parts = parts
     }
 
-    /// Shapes: embedding `[N, embedding]`, each vector `[N, channels]`.
+    /// Shapes: embedding `[N, embedding]` or `[N, 1, embedding]`, each vector `[N, channels]`.
     func callAsFunction(_ embedding: Variable, _ weights: BoundWeights) -> [Variable] {
-        let all = layer(embedding, weights)
-        return vectors.map { $0(all) }
+        parts(layer(embedding, weights))
     }
 }

@@ -140,6 +140,27 @@ package struct LayerNormalizationLayer: Sendable {
     }
 }
 
+/// Divides by the root of the mean square over the last axis, and multiplies by a weight (Zhang and Sennrich 2019).
+package struct RMSNormalizationLayer: Sendable {
+    private let weight: Int
+    private let channels: Int
+    private let epsilon: Float
+
+    /// Adds `name.weight` `[channels]` (ones) to the layout.
+    package init(_ layout: inout ParameterLayout, _ name: String, channels: Int, epsilon: Float) {
+        weight = layout.add(name + ".weight", [channels], .ones)
+        (self.channels, self.epsilon) = (channels, epsilon)
+    }
+
+    /// Shapes: x and result `[N, ..., K channels]`, of one type. Each of the K runs, such as a head, is normalised by itself.
+    package func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
+        let normalized = layerNormalization(
+            reshape(x, Shape(x.value.count / channels, channels)), gamma: weights[weight],
+            beta: Variable(Tensor(repeating: 0, Shape(channels))), epsilon: epsilon, centres: false)
+        return reshape(normalized, x.shape)
+    }
+}
+
 /// Group normalisation, with optional modulation and SiLU in the same pass.
 package struct NormalizationLayer: Sendable {
     private let weight: Int

@@ -18,6 +18,8 @@ package final class NetworkWeights {
     /// The frozen network that these weights adapt; nil if they are a whole network. Layers of an adapted network read
     /// the frozen weights, and add the output of the adapters.
     package let adapted: (network: NetworkWeights, adapters: LowRankAdapters)?
+    /// Weights of files that are never trained, such as a table of positions. No layer packs them, so they stay once read.
+    private var constants: [Int: Tensor] = [:]
     private var version = 0
     private var packed: [PackedWeights]
     /// Where networks compute with these weights; nil for our own kernels.
@@ -122,8 +124,13 @@ package final class NetworkWeights {
 
     /// The weight at an index: a view of the buffer, or read from a file.
     package subscript(index: Int) -> Tensor {
-        if let read { return read(index) }
         let entry = layout.entries[index]
+        if let read {
+            guard !entry.isTrained, !KernelCall.areTraced else { return read(index) }
+            let value = constants[index] ?? read(index)
+            constants[index] = value
+            return value
+        }
         return Tensor(values.storage, offset: entry.offset, shape: Shape(entry.shape))
     }
 
@@ -143,6 +150,15 @@ package final class NetworkWeights {
             removePackedForms()
         }
         try body(values)
+    }
+
+    /// Moves the first weights towards all those of `other`, whose layout this one begins with: w += share (other - w).
+    package func move(towards other: NetworkWeights, share: Float) {
+        precondition(layout.entries.starts(with: other.layout.entries), "NetworkWeights.move: another network")
+        update { values in
+            OptimizerStep.average(
+                values.pointer, towards: other.values.pointer, keep: 1 - share, count: other.layout.elementCount)
+        }
     }
 
     /// Removes all forms that our own kernels have derived from weights that have changed.

@@ -85,6 +85,16 @@ extension RunConfiguration {
                 $0.evaluate.everyStudentUpdates > 0 && !$0.kind.hasClassifier
                     ? "needs the run's classifier, which only judges images with labels; leave it out" : nil
             },
+            ConfigurationRelation("evaluate.features", ["data.source", "network.textChannels"]) {
+                !$0.evaluate.features.isEmpty && !$0.kind.hasClassifier
+                    ? "only judges images with classes or without a condition; leave it out" : nil
+            },
+            ConfigurationRelation("evaluate.teacherHeunSteps", ["teacher.sampler"]) {
+                stepsProblem($0, $0.evaluate.teacherHeunSteps)
+            },
+            ConfigurationRelation("distil.pairHeunSteps", ["teacher.sampler"]) {
+                stepsProblem($0, $0.distil.pairHeunSteps)
+            },
             ConfigurationRelation("distil.loraRank", ["network.type"], adapterProblem),
             ConfigurationRelation(
                 "distil.regressionDistance", ["distil.regressionWeight", "data.source", "network.textChannels"]
@@ -108,6 +118,11 @@ extension RunConfiguration {
             }
             return faults.first { $0.key == key }?.problem
         }
+    }
+
+    private static func stepsProblem(_ configuration: RunConfiguration, _ steps: Int) -> String? {
+        configuration.teacher.sampler == .ddim && steps > NoiseSchedule.levels
+            ? "ddim has \(NoiseSchedule.levels) noise levels, not \(steps); use at most that many steps" : nil
     }
 
     private static let guidanceKeys = ["network.conditional", "network.textChannels", "teacher.labelDropout"]
@@ -218,7 +233,7 @@ extension RunConfiguration {
         let network = configuration.network.makeBackbone()
         let adapters = LowRankAdapters(of: network.layout, rank: 1, alpha: 1, where: network.isAdaptable)
         return adapters.layout.entries.isEmpty
-            ? "\(configuration.distil.loraRank) is for a Stable Diffusion teacher; use 0, which trains all weights"
+            ? "\(configuration.distil.loraRank) is for a Stable Diffusion teacher or a published transformer; use 0, which trains all weights"
             : nil
     }
 

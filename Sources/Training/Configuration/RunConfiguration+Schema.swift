@@ -63,7 +63,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
             "U-Net (adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
-                + "or the architecture of the folder in teacher.weights (stableDiffusion, unet2d)"),
+                + "or the architecture of the folder in teacher.weights (stableDiffusion, unet2d, transformer2d)"),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
             "true = class-conditional; false = unconditional"),
@@ -95,7 +95,7 @@ extension RunConfiguration {
             "resolutions with self-attention", binding: .stage(.teacher)),
         ConfigurationKey(
             "network.savesMemory", \.network.savesMemory, .any,
-            "true = activation checkpointing for Stable Diffusion: much less memory, about 50% more time",
+            "true = activation checkpointing for a published model: much less memory, about 50% more time",
             binding: .never),
         ConfigurationKey(
             "network.sigmaData", \.network.sigmaData, .positive,
@@ -127,7 +127,7 @@ extension RunConfiguration {
     private static let teacherKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "teacher.weights", \.teacher.weights, .any,
-            "file with a trained teacher, a Stable Diffusion folder, or emoji-teacher; empty = train one",
+            "file with a trained teacher, the folder of a published model, or emoji-teacher; empty = train one",
             mayChangeOnResume: true, files: Set(ShippedWeights.allCases.map(\.rawValue))),
         ConfigurationKey(
             "teacher.weightsSHA256", \.teacher.weightsSHA256, .hashOrEmpty,
@@ -164,7 +164,8 @@ extension RunConfiguration {
         ConfigurationKey(
             "teacher.sampler", \.teacher.sampler, .any,
             "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
-                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow)", binding: .stage(.distil),
+                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); or DDIM with one network evaluation "
+                + "a step, which suits flow models (ddim)", binding: .stage(.distil),
             before: "heun"),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
@@ -228,6 +229,13 @@ extension RunConfiguration {
             "distil.maxIndex", \.distil.maxIndex, .within(0...999),
             "highest noise level of the distribution-matching loss, as an index of the schedule; 999 = most noise"),
         ConfigurationKey(
+            "distil.levelShift", \.distil.levelShift, .within(0.01...100),
+            "timestep shift of the noise levels between minIndex and maxIndex; above 1 = more noise", before: "1.0"),
+        ConfigurationKey(
+            "distil.criticPull", \.distil.criticPull, .belowOne,
+            "share of the way to the student's weights that the critic's move after each student update; 0 = none",
+            before: "0.0"),
+        ConfigurationKey(
             "distil.loraRank", \.distil.loraRank, .atLeast(0),
             "LoRA rank of student and critic, as adapters on the frozen teacher; 0 = train all weights"),
         ConfigurationKey(
@@ -258,7 +266,7 @@ extension RunConfiguration {
             "distil.pairs", \.distil.pairs, .atLeast(0), "noise-image pairs from the teacher, for the regression loss"),
         ConfigurationKey(
             "distil.pairHeunSteps", \.distil.pairHeunSteps, .atLeast(2),
-            "Heun steps of the teacher for each pair; n steps take 2n - 1 network evaluations"),
+            "steps of teacher.sampler for each pair; n Heun steps take 2n - 1 network evaluations"),
         ConfigurationKey(
             "distil.ganWeight", \.distil.ganWeight, .notNegative, "weight of the GAN loss for the student; 0 = no GAN"),
         ConfigurationKey(
@@ -298,7 +306,7 @@ extension RunConfiguration {
             "evaluate.images", \.evaluate.images, .atLeast(1), "samples from teacher and student each"),
         ConfigurationKey(
             "evaluate.teacherHeunSteps", \.evaluate.teacherHeunSteps, .atLeast(2),
-            "Heun steps of the teacher; n steps take 2n - 1 network evaluations"),
+            "steps of teacher.sampler; n Heun steps take 2n - 1 network evaluations"),
         ConfigurationKey(
             "evaluate.teacherGuidance", \.evaluate.teacherGuidance, .notNegative,
             "classifier-free guidance scale of the teacher; 1 = none, others double the network evaluations"),
@@ -313,5 +321,9 @@ extension RunConfiguration {
         ConfigurationKey(
             "evaluate.inLoopImages", \.evaluate.inLoopImages, .atLeast(1),
             "samples for each evaluation during training"),
+        ConfigurationKey(
+            "evaluate.features", \.evaluate.features, .any,
+            "DINOv2 for a second Fréchet distance: a folder, or a name in Hugging Face's cache such as "
+                + "facebook/dinov2-small; empty = none", files: [], before: "\"\""),
     ]
 }

@@ -60,12 +60,13 @@ package struct TeacherConfiguration: Sendable, Equatable {
 
     /// The path along which the teacher samples, for pairs and for the evaluation.
     package enum Sampler: String, Sendable, CaseIterable {
-        case heun, trigFlow
+        case heun, trigFlow, ddim
 
         func make(steps: Int, guidance: Double) -> any TeacherSampler {
             switch self {
             case .heun: HeunSampler(steps: steps, guidance: Float(guidance))
             case .trigFlow: TrigFlowSampler(steps: steps, guidance: Float(guidance))
+            case .ddim: EvenDDIMSampler(steps: steps, guidance: Float(guidance))
             }
         }
     }
@@ -128,6 +129,10 @@ package struct EvaluationConfiguration: Sendable, Equatable {
 
     /// Images for such an evaluation. They are the first ones of the final evaluation.
     package var inLoopImages = 1000
+
+    /// A DINOv2, in whose features a second Fréchet distance is measured: a folder, or a name in Hugging Face's cache. Empty:
+    /// none.
+    package var features = ""
 }
 
 /// The type of the activations inside each role's network. Weights, gradients of weights, optimiser state, statistics and

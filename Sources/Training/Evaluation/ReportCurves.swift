@@ -47,6 +47,9 @@ enum ReportCurves {
             title: "Distillation: Fréchet distance of the student", stage: "distil", scale: .logarithmic,
             series: [("frechet_distance", "distance")]),
         Plan(
+            title: "Distillation: the student's distance in DINOv2's features", stage: "distil", scale: .logarithmic,
+            series: [(PretrainedJudge.metric, "distance")]),
+        Plan(
             title: "Distillation: class agreement of the student", stage: "distil", scale: .linear,
             series: [("class_agreement", "agreement")]),
     ]

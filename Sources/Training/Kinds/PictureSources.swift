@@ -18,9 +18,11 @@ package struct DataMismatch: ErrorWithExitStatus, Sendable, CustomStringConverti
 }
 
 extension PictureKind {
-    /// The side of the square, in pixels of a picture, that becomes one pixel of the networks' images. All autoencoders
-    /// of this project have the same scale.
-    private var pictureScale: Int { configuration.data.autoencoder.isEmpty ? 1 : TinyAutoencoder.scale }
+    /// The side of the square, in pixels of a picture, that becomes one pixel of the networks' images.
+    private var pictureScale: Int {
+        configuration.data.autoencoder.isEmpty
+            ? 1 : configuration.teacher.model?.pipeline.latents.pixelsPerLatent ?? TinyAutoencoder.scale
+    }
 
     /// Opens the data set. It does not yet read the images of an uncompressed file or a folder. With an autoencoder,
     /// the images are the pictures that it will turn into latents.

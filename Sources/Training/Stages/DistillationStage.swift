@@ -87,6 +87,7 @@ package final class DistillationStage: TrainingStage {
                 learningRate: configuration.studentLearningRateSchedule,
                 averageKeep: Float(configuration.emaDecay),
                 furtherAverages: configuration.emaFurtherDecays.map { MovingAverage(of: student.weights, decay: $0) },
+                follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
                 metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
                     + observed.map(\.rawValue)),
             TrainedNetwork(

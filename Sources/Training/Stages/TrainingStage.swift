@@ -15,14 +15,17 @@ package struct TrainedNetwork {
     package let averageKeep: Float
     /// More averages, besides the optimiser's own.
     package let furtherAverages: [MovingAverage]
+    /// Another network that moves a share of the way to this one after each update.
+    private let follower: (weights: NetworkWeights, share: Float)?
     /// The names of the metrics that each microbatch measures, in the order of their sums.
     package let metricNames: [String]
 
     package init(
         name: String, optimizer: NetworkOptimizer, learningRate: LearningRateSchedule,
         decayPace: NetworkOptimizer? = nil, averageKeep: Float, furtherAverages: [MovingAverage] = [],
-        metricNames: [String]
+        follower: (weights: NetworkWeights, share: Float)? = nil, metricNames: [String]
     ) {
+        self.follower = follower
         (self.name, self.optimizer, self.metricNames) = (name, optimizer, metricNames)
         (self.learningRate, self.decayPace) = (learningRate, decayPace)
         (self.averageKeep, self.furtherAverages) = (averageKeep, furtherAverages)
@@ -55,6 +58,7 @@ package struct TrainedNetwork {
         let norm = optimizer.update(
             gradient: gradient, scale: scale, learningRate: learningRate, averageKeep: averageKeep)
         for average in furtherAverages { average.move(towards: optimizer.weights) }
+        if let follower { follower.weights.move(towards: optimizer.weights, share: follower.share) }
         return norm
     }
 }

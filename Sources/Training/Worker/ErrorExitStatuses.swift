@@ -38,8 +38,8 @@ extension PNGError: ErrorWithExitStatus {
 extension ModelFolderError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus {
         switch self {
-        case .notModel, .missing, .noScheduler: .inputMissing
-        case .damaged, .notDownloaded: .badData
+        case .notModel, .notInCache, .missing, .noScheduler: .inputMissing
+        case .damaged, .notDownloaded, .noClass: .badData
         case .mismatch, .unsupported, .pickled, .inParts, .otherForm: .badConfiguration
         }
     }

@@ -128,13 +128,13 @@ struct SampleBenchCommand: ParsableCommand {
     }
 }
 
-/// Measures the speed of the networks in a Stable Diffusion folder.
+/// Measures the speed of the networks of a published model.
 struct ModelBenchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "model",
-        abstract: "Time the networks of a Stable Diffusion folder.",
+        abstract: "Time the networks of a published model.",
         discussion: """
-            forward   one call of the U-Net
+            forward   one call of the U-Net or transformer
             lora      the same, and the gradients of adapters with rank 64
             train     the same, and the gradients of all weights
             decode    the autoencoder, from latents to pixels

@@ -177,9 +177,10 @@ struct CheckpointExportCommand: ParsableCommand {
             return written
         }
         if let example { try DrawingExample(export.model(configuration), seed: seed).write(to: example) }
-        return configuration.distil.loraRank > 0
-            ? try export.writeAdapters(to: output, alpha: alpha, inHalfPrecision: half)
-            : (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
+        guard configuration.distil.loraRank > 0, let names = configuration.teacher.model?.pipeline.adapterNames else {
+            return (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
+        }
+        return try export.writeAdapters(to: output, alpha: alpha, names: names, inHalfPrecision: half)
     }
 }
 

@@ -16,7 +16,9 @@ struct PromptOptions: ParsableArguments {
     var teacher = false
 
     @Option(
-        help: "How strictly the picture follows the prompt; 1 = without guidance. Default: 2, of Stable Diffusion 7.5.")
+        help:
+            "How strictly the picture follows the prompt; 1 = without guidance. Default: 2, of a published model its own."
+    )
     var guidance: Float?
 
     /// What is wrong with a prompt without words.

@@ -49,7 +49,7 @@ struct PromptedNetwork: Sendable {
         }
         switch try ModelSource(path: place) {
         case .model:
-            throw CommandFailure(.usage, "\(place) is a folder of Stable Diffusion; only dmd2 sample draws with it")
+            throw CommandFailure(.usage, "\(place) is the folder of a published model; only dmd2 sample draws with it")
         case .weights:
             guard FileManager.default.fileExists(atPath: place) else {
                 throw CommandFailure(.inputMissing, "\(place): no such file; correct the path")
@@ -65,7 +65,7 @@ struct PromptedNetwork: Sendable {
         let folder = try RunFolder(argumentOrLatest: place)
         let configuration = try folder.configuration()
         guard configuration.teacher.model == nil else {
-            throw CommandFailure(.usage, "\(folder.path) distils Stable Diffusion; draw with dmd2 sample")
+            throw CommandFailure(.usage, "\(folder.path) distils a published model; draw with dmd2 sample")
         }
         let given = configuration.teacher.weights
         if isTeacher && !given.isEmpty {

@@ -18,7 +18,7 @@ struct SampleCommand: ParsableCommand {
               dmd2 sample --prompt "green heart"
               dmd2 sample runs/emoji --prompt "red apple" --output apple.png
 
-            Name a folder of Stable Diffusion v1.5 or SDXL to draw with that:
+            Name a folder of Stable Diffusion (v1.5, XL, 3, 3.5), PixArt-Σ or DiT to draw with that:
 
               dmd2 sample sd15 --prompt "a red fox in the snow" --output fox.png
 
@@ -45,7 +45,7 @@ struct SampleCommand: ParsableCommand {
 
     @Argument(
         help: """
-            A run folder, a configuration file, a file of weights, or a folder of Stable Diffusion. Default: with --prompt \
+            A run folder, a configuration file, a file of weights, or a published model. Default: with --prompt \
             the student that comes with the programs; else the only live run under runs/, or the latest.
             """)
     var network: String?

@@ -50,6 +50,15 @@ struct DistillationDrawsTests {
         }
     }
 
+    @Test("A shift moves the levels as it moves those of a flow schedule, and keeps them within their bounds")
+    func shift() {
+        var configuration = DistillationConfiguration()
+        configuration.levelShift = 3
+        // 3 s / (1 + 2 s) of 0.1, 0.4 and 0.9 is 0.25, 2/3 and 0.9643.
+        #expect([0.1, 0.4, 0.9].map { configuration.shiftedIndex(in: 0...999, at: $0) } == [250, 666, 964])
+        #expect([0, Float(1).nextDown].map { configuration.shiftedIndex(in: 20...800, at: $0) } == [20, 800])
+    }
+
     @Test("The student has to draw any label, but only numbers that occur in the data")
     func conditions() {
         let labelled = TinyNetworks.draws(samples: 0..<64)

@@ -15,6 +15,14 @@ package struct ClassImageKind: PictureKind {
 
     package static let relations = pictureRelations
 
+    /// Finds a missing or foreign DINOv2 before the run begins.
+    package static func readFiles(into configuration: inout RunConfiguration) throws(ConfigurationError) {
+        guard !configuration.evaluate.features.isEmpty else { return }
+        do throws(ModelFolderError) { _ = try DINOv2(configuration.evaluate.features) } catch {
+            throw .unusableFile(key: "evaluate.features", reason: "\(error)", status: error.exitStatus)
+        }
+    }
+
     package let hasClassifier = true
     private static let sheetColumns = 10
 
@@ -26,7 +34,7 @@ package struct ClassImageKind: PictureKind {
 
     package func notes(on source: any ExampleSource) throws -> [String] {
         let hasOneClass = source.survey != nil && configuration.network.classes == 1
-        let evaluate = configuration.evaluate
+        let (evaluate, pretrained) = (configuration.evaluate, try PretrainedJudge(configuration))
         return try pictureNotes(on: source)
             + [
                 PictureSurvey.noteOnCopies(of: source.count),
@@ -35,11 +43,16 @@ package struct ClassImageKind: PictureKind {
                     ? nil
                     : MissingFigures.distance(
                         real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages"),
+                pretrained?.omission(real: source.count, drawn: evaluate.images)
+                    ?? (evaluate.everyStudentUpdates == 0
+                        ? nil
+                        : pretrained?.omission(
+                            real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages")),
             ].compactMap(\.self)
             + (hasOneClass
                 ? [
                     "there is a single class, so the classifier of the evaluation learns nothing: look at the pictures or "
-                        + "compute an FID, and do not trust the Fréchet distance"
+                        + "set evaluate.features, and do not trust the Fréchet distance"
                 ] : [])
     }
 
@@ -54,31 +67,46 @@ package struct ClassImageKind: PictureKind {
         let source = stage.images.source
         let labels = requestedClasses(
             configuration.evaluate.images, like: source.labels, classes: configuration.network.classes)
-        let drawn = try stage.draw(Condition(labels: labels), width: judge.width, describe: judge.describe)
+        let drawn = try stage.draw(
+            Condition(labels: labels), width: judge.generatedWidth, describe: judge.describeGenerated)
         let real = try judge.describeData(stage.images, stage.ranks)
+        let pretrained = (
+            teacher: try judge.pretrainedDistance(of: drawn.teacher, to: stage.images, stage.ranks),
+            student: try judge.pretrainedDistance(of: drawn.student, to: stage.images, stage.ranks),
+            data: try judge.pretrained?.distanceOfData(stage.images, stage.ranks)
+        )
         guard stage.isLead else { return }
 
         let realStatistics = real.statistics
         let heldOut = HeldOutImages(of: real, judge: judge, seed: configuration.run.seed)
         let missingDistance = MissingFigures.distance(real: source.count, drawn: labels.count)
-        func measure(_ rows: [Float], networkCalls: Int) throws -> ClassImageResult.Generator {
+        func measure(_ rows: [Float], networkCalls: Int, _ dinov2Distance: Double?) throws -> ClassImageResult.Generator
+        {
             let images = DescribedImages(labels: labels, rows: rows, judge: judge)
             return .init(
                 networkCalls: networkCalls,
                 frechetDistance: missingDistance == nil
                     ? try FrechetDistance.between(realStatistics, images.statistics) : nil,
                 classAgreement: images.generatedAgreement, images: labels.count,
-                certificate: heldOut?.certificate(of: images))
+                certificate: heldOut?.certificate(of: images), dinov2Distance: dinov2Distance)
         }
-        let student = try measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
+        let student = try measure(
+            drawn.student, networkCalls: stage.generators.studentSampler.networkCalls, pretrained.student)
         let missingCertificate =
             student.certificate == nil ? MissingFigures.certificate(real: source.count, drawn: labels.count) : nil
         let result = ClassImageResult(
-            teacher: try measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls),
+            teacher: try measure(
+                drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls, pretrained.teacher),
             student: student,
             classifier: .init(heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut)),
             features: "\(ImageClassifier.featureCount) features of the run's classifier", seed: configuration.run.seed,
-            notes: [missingDistance, missingCertificate].compactMap(\.self))
+            notes: [
+                missingDistance, missingCertificate,
+                judge.pretrained?.omission(real: source.count, drawn: labels.count),
+            ]
+            .compactMap(\.self),
+            dinov2: pretrained.student == nil
+                ? nil : .init(model: configuration.evaluate.features, distanceOfData: pretrained.data))
         try stage.finish(result) { try [dataSheet(stage)] + (sampleSheet(of: source).map(stage.draw) ?? []) }
     }
 

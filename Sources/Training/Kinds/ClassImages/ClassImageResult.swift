@@ -19,23 +19,27 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         package var images: Int
         /// How the images differ from real ones; nil if too few real ones were held out.
         package var certificate: Certificate?
+        /// Fréchet distance in the features of `evaluate.features`; nil without it, or with too few images.
+        package var dinov2Distance: Double?
 
         /// The figures of one generator.
         package init(
             networkCalls: Int, frechetDistance: Double?, classAgreement: Double?, images: Int,
-            certificate: Certificate? = nil
+            certificate: Certificate? = nil, dinov2Distance: Double? = nil
         ) {
             self.networkCalls = networkCalls
             self.frechetDistance = frechetDistance
             self.classAgreement = classAgreement
             self.images = images
             self.certificate = certificate
+            self.dinov2Distance = dinov2Distance
         }
 
         private enum CodingKeys: String, CodingKey {
             case networkCalls = "network_calls"
             case frechetDistance = "frechet_distance"
             case classAgreement = "class_agreement"
+            case dinov2Distance = "dinov2_distance"
             case images, certificate
         }
     }
@@ -77,6 +81,19 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         }
     }
 
+    /// The pretrained network of the second distance.
+    package struct DINOv2: Codable, Sendable, Equatable {
+        /// `evaluate.features`.
+        package let model: String
+        /// The distance of as many other real images; nil if the data have too few.
+        @OrNull package var distanceOfData: Double?
+
+        private enum CodingKeys: String, CodingKey {
+            case model
+            case distanceOfData = "distance_of_data"
+        }
+    }
+
     /// The teacher, sampled with many network calls.
     package let teacher: Generator
     /// The student.
@@ -91,11 +108,12 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
     package let seed: UInt64
     /// Which figures are missing, and what they need. Nil if all are there.
     package let notes: [String]?
+    package let dinov2: DINOv2?
 
     /// Creates a result, and computes the ratios.
     package init(
         teacher: Generator, student: Generator, classifier: Classifier, features: String, seed: UInt64,
-        notes: [String] = []
+        notes: [String] = [], dinov2: DINOv2? = nil
     ) {
         self.teacher = teacher
         self.student = student
@@ -104,10 +122,11 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         self.features = features
         self.seed = seed
         self.notes = notes.isEmpty ? nil : notes
+        self.dinov2 = dinov2
     }
 
     private enum CodingKeys: String, CodingKey {
-        case teacher, student, classifier, features, seed, notes
+        case teacher, student, classifier, features, seed, notes, dinov2
         case studentToTeacher = "student_to_teacher"
     }
 }
@@ -128,13 +147,24 @@ extension ClassImageResult {
         let distance = studentToTeacher.frechetDistance.map(NumberText.figure)
         let agreement = studentToTeacher.classAgreement.map(NumberText.share)
         let calls = (student: student.networkCalls, teacher: teacher.networkCalls)
+        var table = [
+            ["", "network calls", "Fréchet distance", "class agreement", "images"],
+            row("teacher", teacher),
+            row("student", student),
+            ["student / teacher", "", distance ?? "-", agreement ?? "-", ""],
+        ]
+        if let own = student.dinov2Distance, let teachers = teacher.dinov2Distance {
+            let column = ["DINOv2 distance"] + [teachers, own, own / teachers].map(NumberText.figure)
+            for row in table.indices { table[row].insert(column[row], at: 3) }
+        }
+        let pretrained = dinov2.map { dinov2 in
+            " DINOv2: \(dinov2.model)"
+                + (dinov2.distanceOfData.map {
+                    "; as many other real images have a distance of \(NumberText.figure($0))."
+                } ?? ".")
+        }
         return EvaluationSummary(
-            table: [
-                ["", "network calls", "Fréchet distance", "class agreement", "images"],
-                row("teacher", teacher),
-                row("student", student),
-                ["student / teacher", "", distance ?? "-", agreement ?? "-", ""],
-            ],
+            table: table,
             findings: student.certificate?.findings(on: "image") ?? [],
             highlights: [
                 .init(
@@ -149,7 +179,7 @@ extension ClassImageResult {
                 "Features: \(features)."
                 + (classifier.heldOutAccuracy.map {
                     " Classifier right on \(NumberText.share($0)) of held-out images."
-                } ?? "") + " Seed \(seed).",
+                } ?? "") + (pretrained ?? "") + " Seed \(seed).",
             omissions: notes ?? [])
     }
 }

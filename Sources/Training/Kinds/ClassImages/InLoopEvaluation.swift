@@ -49,16 +49,19 @@ final class InLoopMeasurement {
         let labels = requestedClasses(
             configuration.evaluate.inLoopImages, like: images.source.labels, classes: configuration.network.classes)
         let rows = try ranks.drawnRows(
-            Condition(labels: labels), width: judge.width, judge.describe, report: { _, _ in report() }
+            Condition(labels: labels), width: judge.generatedWidth, judge.describeGenerated,
+            report: { _, _ in report() }
         ) { stage.sampler.sample(stage.result, condition: $0, noise: $1) }
         let generated = DescribedImages(labels: labels, rows: rows, judge: judge)
         let statistics = try dataStatistics ?? judge.describeData(images, ranks).statistics
         dataStatistics = statistics
+        let pretrainedDistance = try judge.pretrainedDistance(of: rows, to: images, ranks)
         guard ranks.communicator.rank == 0 else { return [] }
         let hasDistance = MissingFigures.distance(real: images.count, drawn: labels.count) == nil
         return
             (hasDistance
             ? [(CheckpointStore.distanceKey, try FrechetDistance.between(statistics, generated.statistics))] : [])
             + (generated.generatedAgreement.map { [("class_agreement", $0)] } ?? [])
+            + (pretrainedDistance.map { [(PretrainedJudge.metric, $0)] } ?? [])
     }
 }

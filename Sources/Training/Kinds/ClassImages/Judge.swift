@@ -12,6 +12,8 @@ struct Judge {
     let observables: ImageObservables
     /// False if the networks do not know the classes. Then no image is judged by its class.
     let knowsClasses: Bool
+    /// A second opinion, if the configuration asks for one.
+    var pretrained: PretrainedJudge?
 
     /// How many numbers describe an image.
     var width: Int { ImageClassifier.featureCount + classifier.classes + observables.names.count }
@@ -27,16 +29,39 @@ struct Judge {
             }
         }
     }
+
+    /// How many numbers describe a generated image.
+    var generatedWidth: Int { width + (pretrained?.featureCount ?? 0) }
+
+    /// The same as ``describe(_:)``, but the features of the pretrained judge follow each row: `[N, generatedWidth]`.
+    func describeGenerated(_ images: Tensor) -> [Float] {
+        let (own, features) = (describe(images), pretrained?.describe(images) ?? [])
+        let rest = generatedWidth - width
+        var rows: [Float] = []
+        for image in 0..<images.shape[0] {
+            rows += own[(image * width)...].prefix(width)
+            rows += features[(image * rest)...].prefix(rest)
+        }
+        return rows
+    }
+
+    /// The pretrained judge's distance of the images that ``describeGenerated(_:)`` has described. Collective.
+    func pretrainedDistance(of rows: [Float], to data: TrainingImages, _ ranks: SharedWork) throws -> Double? {
+        let features = stride(from: 0, to: rows.count, by: generatedWidth).flatMap {
+            rows[$0 + width..<$0 + generatedWidth]
+        }
+        return try pretrained?.distance(of: features, to: data, ranks)
+    }
 }
 
 extension Judge {
     /// The judge of a run whose classifier has been trained.
-    init(_ stage: ClassifierStage, heldOut: [Int], _ configuration: RunConfiguration) {
+    init(_ stage: ClassifierStage, heldOut: [Int], _ configuration: RunConfiguration) throws {
         self.init(
             classifier: stage.classifier, weights: stage.networks[0].optimizer.weights, heldOut: heldOut,
             observables: ImageObservables(
                 channels: configuration.network.imageChannels, areLatents: !configuration.data.autoencoder.isEmpty),
-            knowsClasses: configuration.network.conditional)
+            knowsClasses: configuration.network.conditional, pretrained: try PretrainedJudge(configuration))
     }
 
     /// Describes every image of the data set. Collective.
@@ -55,10 +80,10 @@ struct DescribedImages {
     private let classes: Int
     private let knowsClasses: Bool
 
-    /// Takes the rows of ``Judge/describe(_:)``.
+    /// Takes the rows of ``Judge/describe(_:)``, or of ``Judge/describeGenerated(_:)``.
     init(labels: [Int], rows: [Float], judge: Judge) {
         self.labels = labels
-        self.rows = labels.indices.map { rows[$0 * judge.width..<($0 + 1) * judge.width] }
+        self.rows = labels.indices.map { rows[($0 * (rows.count / labels.count))...].prefix(judge.width) }
         classes = judge.classifier.classes
         knowsClasses = judge.knowsClasses && classes > 1
     }

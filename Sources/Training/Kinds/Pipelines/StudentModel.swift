@@ -46,40 +46,43 @@ extension WeightsExport {
         let card = ModelCard(
             name: (path as NSString).lastPathComponent,
             teacher: (configuration.teacher.weights as NSString).lastPathComponent,
-            steps: configuration.distil.studentSigmas.count, updates: updates)
+            steps: configuration.distil.studentSigmas.count, updates: updates, usage: model.pipeline.usage)
         let folder = try StudentFolder(model, readme: card.text)
         return (try folder.write(to: path, inHalfPrecision: inHalfPrecision), folder.tensorCount)
     }
 
-    /// Writes adapters under the names of Kohya's scripts, which diffusers and ComfyUI read. Returns the file's length and
-    /// hash, and the number of its tensors.
-    ///
-    /// `NAME.lora_A` becomes `lora_unet_NAME.lora_down`, and `lora_B` becomes `lora_up`. Each point in NAME becomes
-    /// `_`. Each pair has a scalar `alpha`.
+    /// Writes adapters as a LoRA file. Returns its length and hash, and the number of its tensors.
     package func writeAdapters(
-        to path: String, alpha: Double, inHalfPrecision: Bool = false
+        to path: String, alpha: Double, names: AdapterNames, inHalfPrecision: Bool = false
     ) throws(CheckpointError) -> (FileFingerprint, tensors: Int) {
-        func kohya(_ layer: Substring) -> String { "lora_unet_" + layer.replacing(".", with: "_") }
         let (down, up) = (LowRankAdapters.downSuffix, LowRankAdapters.upSuffix)
-        let layers = tensors.filter { $0.name.hasSuffix(down) }.map { $0.name.dropLast(down.count) }
-        let factors = tensors.map { tensor in
-            tensor.name.hasSuffix(down)
-                ? (kohya(tensor.name.dropLast(down.count)) + ".lora_down.weight", tensor.shape)
-                : (kohya(tensor.name.dropLast(up.count)) + ".lora_up.weight", tensor.shape)
+        var factors: [(name: String, shape: [Int], scale: Float)] = []
+        var alphas: [String] = []
+        for tensor in tensors {
+            let isDown = tensor.name.hasSuffix(down)
+            switch names {
+            case .kohya(let prefix):
+                let layer = prefix + tensor.name.dropLast((isDown ? down : up).count).replacing(".", with: "_")
+                factors.append((layer + (isDown ? ".lora_down.weight" : ".lora_up.weight"), tensor.shape, 1))
+                if isDown { alphas.append(layer + ".alpha") }
+            case .peft(let prefix):
+                factors.append(
+                    (prefix + tensor.name, tensor.shape, isDown ? 1 : Float(alpha / Double(tensor.shape[1]))))
+            }
         }
         let fingerprint = try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             var writer = try SafetensorsWriter(
-                path: temporary, factors + layers.map { (kohya($0) + ".alpha", []) },
+                path: temporary, factors.map { ($0.name, $0.shape) } + alphas.map { ($0, []) },
                 as: inHalfPrecision ? .float16 : .float32, metadata: origin)
             for (tensor, factor) in zip(tensors, factors) {
                 let value = Tensor(uninitialized: Shape(tensor.shape))
                 try read(tensor.name, into: value)
-                try writer.append(factor.0, value)
+                try writer.append(factor.name, scale(Variable(value), by: factor.scale).value)
             }
-            for layer in layers { try writer.append(kohya(layer) + ".alpha", Tensor([Float(alpha)], Shape([]))) }
+            for name in alphas { try writer.append(name, Tensor([Float(alpha)], Shape([]))) }
             return try writer.finish()
         }
-        return (fingerprint, factors.count + layers.count)
+        return (fingerprint, factors.count + alphas.count)
     }
 }
 
@@ -89,12 +92,13 @@ extension WeightsExport {
 /// `latents` is the result of the last step. The file's metadata has the `prompt`.
 package struct DrawingExample {
     private let tensors: [(name: String, value: Tensor)]
-    private static let prompt = "a red fox in the snow"
+    private let prompt: String
 
     /// Draws the example in float32, whatever the precision of the run.
     package init(_ student: ModelFolder, seed: UInt64) throws(ModelFolderError) {
         let side = student.pictureSide
-        let texts = try student.encode([Self.prompt], height: side, width: side)
+        prompt = student.pipeline.usage.prompt
+        let texts = try student.encode([prompt], height: side, width: side)
         let (denoiser, weights) = try student.denoiser(height: side, width: side)
         let noise = (0..<student.scheduler.maximumSteps).map { number in
             RandomStream(seed: seed, purpose: .exportExample, draw: number)
@@ -109,7 +113,7 @@ package struct DrawingExample {
 
     /// Writes the file, whole or not at all.
     package func write(to path: String) throws(CheckpointError) {
-        _ = try SafetensorsFile.replace(path, by: tensors, metadata: ["prompt": Self.prompt])
+        _ = try SafetensorsFile.replace(path, by: tensors, metadata: ["prompt": prompt])
     }
 }
 
@@ -121,38 +125,41 @@ struct ModelCard {
     let steps: Int
     /// The student's updates.
     let updates: String
+    let usage: DiffusersUsage
 
     var text: String {
-        """
-        ---
-        library_name: diffusers
-        pipeline_tag: text-to-image
-        ---
+        let loading = (["torch_dtype=torch.bfloat16"] + usage.loading).joined(separator: ", ")
+        let drawing = (["num_inference_steps=\(steps)", "guidance_scale=0"] + usage.drawing).joined(separator: ", ")
+        return """
+            ---
+            library_name: diffusers
+            pipeline_tag: text-to-image
+            ---
 
-        # \(name)
+            # \(name)
 
-        This model draws pictures of your words in \(steps == 1 ? "one step" : "\(steps) steps"). It is a student of \
-        \(teacher), distilled with DMD2 (https://arxiv.org/abs/2405.14867) in \(updates) updates.
+            This model draws pictures of your words in \(steps == 1 ? "one step" : "\(steps) steps"). It is a student of \
+            \(teacher), distilled with DMD2 (https://arxiv.org/abs/2405.14867) in \(updates) updates.
 
-        ## Draw with diffusers
+            ## Draw with diffusers
 
-            import torch
-            from diffusers import DiffusionPipeline
+                import torch
+                from diffusers import DiffusionPipeline
 
-            student = DiffusionPipeline.from_pretrained("\(name)", torch_dtype=torch.bfloat16)
-            picture = student("a red fox in the snow", num_inference_steps=\(steps), guidance_scale=0).images[0]
-            picture.save("fox.png")
+                student = DiffusionPipeline.from_pretrained("\(name)", \(loading))
+                picture = student(\(usage.argument), \(drawing)).images[0]
+                picture.save("picture.png")
 
-        With other numbers, the pictures get worse. If you have a GPU, add `student.to("cuda")` before the picture.
+            With other numbers, the pictures get worse. If you have a GPU, add `student.to("cuda")` before the picture.
 
-        ## Draw with dmd2
+            ## Draw with dmd2
 
-            dmd2 sample \(name) --prompt "a red fox in the snow" --output fox.png
+                dmd2 sample \(name) --prompt "\(usage.prompt)" --output picture.png
 
-        ## Licence
+            ## Licence
 
-        The licence of \(teacher) applies to this model too.
+            The licence of \(teacher) applies to this model too.
 
-        """
+            """
     }
 }

@@ -1,0 +1,64 @@
+import DMDDatasets
+import DMDEvaluation
+import DMDFiles
+import DMDModels
+import DMDTensors
+
+/// Measures the Fréchet distance in the features of DINOv2, which `evaluate.features` names.
+///
+/// DINOv2 takes longer than most students. So the real images are only as many as `evaluate.images`, evenly spread over the data.
+final class PretrainedJudge {
+    /// The name of the distance among the metrics.
+    static let metric = "dinov2_distance"
+
+    private let network: DINOv2
+    private let autoencoder: (any Autoencoder)?
+    private let mostImages: Int
+    private var realStatistics: FeatureStatistics?
+
+    /// Nil if the configuration names none.
+    init?(_ configuration: RunConfiguration) throws {
+        guard !configuration.evaluate.features.isEmpty else { return nil }
+        network = try DINOv2(configuration.evaluate.features)
+        (autoencoder, mostImages) = (try configuration.loadAutoencoder(), configuration.evaluate.images)
+    }
+
+    var featureCount: Int { network.featureCount }
+
+    /// `[N, featureCount]`. Latents are decoded first, real ones too.
+    func describe(_ images: Tensor) -> [Float] { network.features(of: autoencoder?.decode(images) ?? images) }
+
+    /// Why there is no distance; nil if there is one. `drawn` is how many images a generator draws, as the key `key` says.
+    func omission(real: Int, drawn: Int, _ key: String = "evaluate.images") -> String? {
+        let fewest = FrechetDistance.minimumSamples(featureCount: featureCount)
+        return min(real, drawn, mostImages) >= fewest
+            ? nil
+            : "DINOv2's distance left out: it needs \(NumberText.count(fewest)) images in the data and in \(key); there are "
+                + "\(NumberText.count(real)) and \(NumberText.count(min(drawn, mostImages)))"
+    }
+
+    /// The distance of images with these features to the data; nil if there are too few. Collective.
+    func distance(of features: [Float], to data: TrainingImages, _ ranks: SharedWork) throws -> Double? {
+        guard omission(real: data.count, drawn: features.count / featureCount) == nil else { return nil }
+        let real = try realStatistics ?? statistics(self.features(of: data, offset: 0, ranks))
+        realStatistics = real
+        return try FrechetDistance.between(real, statistics(features))
+    }
+
+    /// The same for as many other real images, which is what chance alone gives. Collective.
+    func distanceOfData(_ data: TrainingImages, _ ranks: SharedWork) throws -> Double? {
+        guard omission(real: data.count / 2, drawn: mostImages) == nil, data.count >= 2 * mostImages else { return nil }
+        return try distance(of: features(of: data, offset: 1, ranks), to: data, ranks)
+    }
+
+    private func features(of data: TrainingImages, offset: Int, _ ranks: SharedWork) throws -> [Float] {
+        let chosen = SampleSheet.spread(Array(0..<data.count), count: min(data.count, mostImages)).map { $0 + offset }
+        return try ranks.rows(chosen.count, width: featureCount) { describe(try data.gather(Array(chosen[$0])).images) }
+    }
+
+    private func statistics(_ features: [Float]) -> FeatureStatistics {
+        var statistics = FeatureStatistics(featureCount: featureCount)
+        statistics.add(features)
+        return statistics
+    }
+}
