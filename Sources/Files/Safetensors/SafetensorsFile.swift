@@ -181,23 +181,32 @@ package typealias TensorDestination = NamedTensor<UnsafeMutableBufferPointer<Flo
 /// Converts between 16-bit values in files and 32-bit values in memory.
 enum HalfPrecision {
     /// Converts the 16-bit values in the second half of `memory` to floats, which then fill all of it.
+    @inline(always)
     static func widen(_ memory: UnsafeMutableRawBufferPointer, _ value: (UInt16) -> Float) {
-        let count = memory.count / 4
-        // Float i ends at byte 4i + 4. Value i + 1 begins at byte 2 count + 2i + 2, which is never before that.
-        for index in 0..<count {
-            let bits = memory.load(fromByteOffset: 2 * (count + index), as: UInt16.self)
-            memory.storeBytes(of: value(bits), toByteOffset: 4 * index, as: Float.self)
+        let (count, run) = (memory.count / 4, 4096)
+        let floats = memory.assumingMemoryBound(to: Float.self)
+        // Float i ends at byte 4i + 4. Value i + 1 begins at byte 2 count + 2i + 2, which is never before that. The compiler
+        // only uses vectors for a copy of the values.
+        withUnsafeTemporaryAllocation(of: UInt16.self, capacity: run) { values in
+            for start in stride(from: 0, to: count, by: run) {
+                let length = min(run, count - start)
+                UnsafeMutableRawBufferPointer(values).copyMemory(
+                    from: UnsafeRawBufferPointer(rebasing: memory[(2 * (count + start))...].prefix(2 * length)))
+                for index in 0..<length { floats[start &+ index] = value(values[index]) }
+            }
         }
     }
 
-    /// The value of an IEEE 754 binary16. Swift's own conversion is slow here, because this module is built for all
-    /// processors.
-    static func float(binary16 bits: UInt16) -> Float {
-        let (exponent, fraction) = (bits & 0x7C00, bits & 0x3FF)
-        let sign = UInt32(bits & 0x8000) << 16
-        if exponent == 0 { return Float(bitPattern: sign | (Float(fraction) * 0x1p-24).bitPattern) }
+    /// The value of an IEEE 754 binary16, without a branch. Swift's own conversion is slow here, because this module is built
+    /// for all processors.
+    @inline(always)
+    static func float(binary16 half: UInt16) -> Float {
+        let bits = UInt32(half)
+        let exponent = bits & 0x7C00
+        let small = (Float(Int32(truncatingIfNeeded: bits & 0x3FF)) * 0x1p-24).bitPattern
         // The exponents' biases are 15 and 127. Infinity and NaN have the largest exponent, 31 and 255.
         let shift: UInt32 = exponent == 0x7C00 ? 255 - 31 : 127 - 15
-        return Float(bitPattern: sign | (UInt32(bits & 0x7FFF) << 13 + shift << 23))
+        let large = (bits & 0x7FFF) << 13 &+ shift << 23
+        return Float(bitPattern: (bits & 0x8000) << 16 | (exponent == 0 ? small : large))
     }
 }
