@@ -76,6 +76,7 @@ package final class Convolution {
     private lazy var addingForwardPass = ForwardPass(
         PrimitiveDescription(forward: layouts, adds: true), layouts)
     private lazy var dataPass = DataPass(layouts, hint: forwardDescription)
+    private lazy var transposedPass = TransposedPass(key.shape, key.image)
     private lazy var weightsPass = WeightsPass(layouts, hint: forwardDescription)
 
     private init(_ key: Key) {
@@ -88,11 +89,14 @@ package final class Convolution {
     package func packedLayout(_ direction: PackedLayout.Direction) -> PackedLayout {
         if let winograd { return PackedLayout(transformed: winograd.transformedWeightsCount, direction) }
         if KernelCall.areTraced { return PackedLayout(estimatedBytes: estimatedByteCount(key.image), direction) }
-        return lock.withLock { _ in packing(direction).layout }
+        return lock.withLock { _ in
+            let layout = packing(direction).layout
+            return direction == .backward && transposedPass != nil ? layout.transposed : layout
+        }
     }
 
     private func packing(_ direction: PackedLayout.Direction) -> Packing {
-        direction == .forward ? forwardPass.packing : dataPass.packing
+        direction == .forward ? forwardPass.packing : transposedPass?.forward.packing ?? dataPass.packing
     }
 
     /// Packs OIHW weights for ``forward(_:packed:bias:into:addsToResult:)`` or ``backwardData(_:packed:into:)``.
@@ -143,7 +147,10 @@ package final class Convolution {
             if let winograd {
                 winograd.backwardData(gradient, weights: floats(packed), into: result)
             } else {
-                lock.withLock { _ in dataPass.run(gradient, packed, result) }
+                lock.withLock { _ in
+                    guard let transposedPass else { return dataPass.run(gradient, packed, result) }
+                    transposedPass.forward.run(gradient, packed, transposedPass.noBias, result)
+                }
             }
         }
     }
@@ -223,6 +230,13 @@ package struct PackedLayout: Hashable, Sendable {
         case numbered(Int)
     }
     private let kind: Kind
+    private var isTransposed = false
+    /// The same layout filled with the transposed weights. For a square matrix, only this tells them apart.
+    fileprivate var transposed: PackedLayout {
+        var layout = self
+        layout.isTransposed = true
+        return layout
+    }
     /// The size, padding included.
     package let byteCount: Int
 
@@ -263,14 +277,18 @@ private struct Layouts {
     let bias: dnnl_memory_desc_t
     let strides: [Int64], padding: [Int64], endPadding: [Int64]
 
-    init(_ shape: ConvolutionShape, image imageType: ElementType, result resultType: ElementType) {
+    /// With `transposesWeights`, our weights are IOHW.
+    init(
+        _ shape: ConvolutionShape, image imageType: ElementType, result resultType: ElementType,
+        transposesWeights: Bool = false
+    ) {
         let imageSizes = [shape.samples, shape.inputChannels, shape.height, shape.width].map(Int64.init)
         let resultSizes = [shape.samples, shape.outputChannels, shape.outputHeight, shape.outputWidth].map(Int64.init)
         let kernel = [shape.outputChannels, shape.inputChannels, shape.kernel, shape.kernel].map(Int64.init)
         image = OneDNN.layout(imageSizes, dnnl_nhwc, imageType)
         result = OneDNN.layout(resultSizes, dnnl_nhwc, resultType)
         resultGradient = OneDNN.layout(resultSizes, dnnl_nhwc, imageType)
-        plainWeights = OneDNN.layout(kernel, dnnl_oihw)
+        plainWeights = OneDNN.layout(kernel, transposesWeights ? dnnl_iohw : dnnl_oihw)
         anyWeights = OneDNN.layout(kernel, dnnl_format_tag_any, imageType)
         anyGradient = OneDNN.layout(kernel, dnnl_format_tag_any)
         bias = OneDNN.layout([Int64(shape.outputChannels)], dnnl_x)
@@ -360,6 +378,28 @@ private struct DataPass {
         primitive.execute(
             (DNNL_ARG_DIFF_DST, self.gradient, gradient.address), (DNNL_ARG_WEIGHTS, weights, packed),
             (DNNL_ARG_DIFF_SRC, self.result, result.address))
+    }
+}
+
+/// The image's gradient of a wide linear layer, as the forward pass of its transposed weights. oneDNN's own ``DataPass`` takes
+/// up to three times as long for those of a transformer.
+private struct TransposedPass {
+    private static let fewestChannels = 512
+
+    let forward: ForwardPass
+    let noBias: [Float]
+
+    /// Nil for other convolutions.
+    init?(_ shape: ConvolutionShape, _ type: ElementType) {
+        guard (shape.kernel, shape.stride, shape.padding, shape.endPadding) == (1, 1, 0, 0),
+            min(shape.inputChannels, shape.outputChannels) >= Self.fewestChannels
+        else { return nil }
+        let transposed = ConvolutionShape(
+            samples: shape.samples, height: shape.height, width: shape.width, inputChannels: shape.outputChannels,
+            outputChannels: shape.inputChannels, kernel: 1, stride: 1, padding: 0)
+        let layouts = Layouts(transposed, image: type, result: type, transposesWeights: true)
+        forward = ForwardPass(PrimitiveDescription(forward: layouts, adds: false), layouts)
+        noBias = [Float](repeating: 0, count: shape.inputChannels)
     }
 }
 

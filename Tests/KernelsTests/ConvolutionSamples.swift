@@ -29,6 +29,8 @@ extension ConvolutionShape: CustomTestStringConvertible {
                 shape(3, padding: 1, endPadding: 0, size: 6, 16, 16),
                 // Two blocks of pixels, and two tiles of weights with a narrow last panel.
                 shape(1, padding: 0, size: 8, 272, 16), shape(1, padding: 0, size: 8, 48, 272),
+                // The image's gradient is a forward pass.
+                shape(1, padding: 0, size: 1, 512, 530),
             ]
     }
 }

@@ -214,6 +214,17 @@ import Testing
         }
     }
 
+    @Test("A wide square layer keeps its packed weights apart from their transpose")
+    func wideSquareLayer() throws {
+        let weight = ConvolutionWeight(Variable(normal(Shape(512, 512), sample: 1)))
+        let (tape, dy) = (Tape(), normal(Shape(1, 3, 512), sample: 2))
+        let x = tape.input(normal(dy.shape, sample: 3))
+        let y = linear(x, weight: weight, bias: nil, packed: PackedWeights(), version: 0)
+        tape.backward([(y, dy)])
+        // dy · (W x) = (Wᵀ dy) · x. Both are sums of about 900 in size, with errors of 1e-3.
+        #expect(try abs(dot(dy, y.value) - dot(#require(x.slot?.gradient), x.value)) < 0.02)
+    }
+
     @Test("If one side of an attention is constant, the other still has its gradient")
     func attentionToConstant() throws {
         let (queries, keys) = (normal(Shape(2, 3, 4), sample: 1), normal(Shape(2, 5, 8), sample: 2))
