@@ -32,6 +32,12 @@ public struct StableDiffusion: Sendable {
     /// How much of a prompt the model reads, for people.
     package var readableLength: String { folder.pipeline.textEncoders.readableLength }
 
+    /// A prompt that the model understands.
+    package var examplePrompt: String { folder.pipeline.usage.prompt }
+
+    /// What people should know about the folder.
+    package var notice: String? { folder.pipeline.doubt.map { "\($0.fact); \($0.advice)" } }
+
     /// The prompts that are too long. Stable Diffusion reads only their first 75 tokens, which are about 60 words.
     ///
     /// Throws: if a file of the tokenizer is missing or damaged.

@@ -133,6 +133,7 @@ import Testing
         if !isInIndex { try folder.set("text_encoder_3", of: "model_index.json", to: "[null, null]") }
         let model = try folder.load(ModelFolder.init)
         try model.checkFiles()
+        #expect((model.pipeline.doubt != nil) == isInIndex)
         let texts = try model.encode(Array(subject.fixture.description.prompts.prefix(4)), height: 0, width: 0)
         try subject.fixture.expect(
             subject.output(Condition(texts: texts))[0], equals: "transformer.without_t5", within: Tolerance.images)

@@ -29,6 +29,7 @@ struct ConfigurationFaultTests {
     @Test("A judge that is missing, and more steps of DDIM than levels, are found before a run")
     func evaluation() {
         #expect(faults("evaluate: {features: nobody/none}").first?.hasSuffix("or run: hf download nobody/none") == true)
+        #expect(faults("evaluate: {features: ./none}").first?.contains("is no folder with the config.json") == true)
         #expect(
             faults("teacher: {sampler: ddim}\nevaluate: {teacherHeunSteps: 1001}").first?.contains("ddim has 1000")
                 == true)

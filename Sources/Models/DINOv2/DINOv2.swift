@@ -26,8 +26,11 @@ package struct DINOv2 {
 
     /// Opens a folder, or a model in Hugging Face's cache by its name. The first picture reads the weights.
     package init(_ place: String) throws(ModelFolderError) {
-        guard let folder = DurableFolder.isFolder(place) ? place : HuggingFaceCache().folder(of: place) else {
-            throw .notInCache(name: place)
+        let isName = place.wholeMatch(of: /\w[\w.-]*\/[\w.-]+/) != nil && !FileManager.default.fileExists(atPath: place)
+        guard let folder = isName ? HuggingFaceCache().folder(of: place) : place else { throw .notInCache(name: place) }
+        guard FileManager.default.fileExists(atPath: "\(folder)/config.json") else {
+            throw .otherForm(
+                path: place, cure: "is no folder with the config.json of a DINOv2; name one, or facebook/dinov2-small")
         }
         let file = try JSONFile("\(folder)/config.json")
         try file.require(["model_type": "dinov2"])

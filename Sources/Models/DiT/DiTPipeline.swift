@@ -15,6 +15,7 @@ struct DiTPipeline: VariationalPipeline {
     let scheduler: any Scheduler
     let usage = DiffusersUsage(prompt: "0", argument: "[0]")
     let standardGuidance: Float = 4
+    let configurationName: String? = "dit"
 
     init(_ files: ModelFiles) throws(ModelFolderError) {
         self.files = files

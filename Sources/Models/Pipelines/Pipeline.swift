@@ -34,6 +34,10 @@ package protocol Pipeline: Sendable {
     func studentConfiguration(resolution: Int) -> [String: JSONValue]
     var adapterNames: AdapterNames { get }
     var usage: DiffusersUsage { get }
+    /// The configuration that comes with the programs for this kind, if there is just one.
+    var configurationName: String? { get }
+    /// What people should know about a folder that works, but may not be what they meant.
+    var doubt: (fact: String, advice: String)? { get }
 }
 
 extension Pipeline {
@@ -43,6 +47,8 @@ extension Pipeline {
     }
     package var adapterNames: AdapterNames { .peft(prefix: denoiserFolder + ".") }
     package var usage: DiffusersUsage { DiffusersUsage() }
+    package var configurationName: String? { nil }
+    package var doubt: (fact: String, advice: String)? { nil }
 }
 
 /// A pipeline with an `AutoencoderKL` in its folder `vae`.
@@ -108,7 +114,8 @@ package struct LatentShape: Sendable, Equatable {
             } else if !resolution.isMultiple(of: unit) {
                 "\(resolution) latents along a side are not a multiple of \(unit); the model was trained with \(side)"
             } else if resolution > largestSide {
-                "\(resolution) latents along a side are \(pixelsPerLatent * resolution) pixels; \(trained)"
+                "\(resolution) latents along a side are \(pixelsPerLatent * resolution) pixels; \(trained); use at most "
+                    + "\(largestSide)"
             } else {
                 nil
             }

@@ -17,6 +17,7 @@ struct PixArtPipeline: VariationalPipeline {
     /// With some optional packages, diffusers would rewrite a prompt; and it would choose a size of its own lists.
     let usage = DiffusersUsage(drawing: ["clean_caption=False", "use_resolution_binning=False"])
     let standardGuidance: Float = 4.5
+    let configurationName: String? = "pixart-sigma"
 
     init(_ files: ModelFiles) throws(ModelFolderError) {
         self.files = files

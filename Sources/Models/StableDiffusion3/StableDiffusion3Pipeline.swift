@@ -11,13 +11,22 @@ struct StableDiffusion3Pipeline: VariationalPipeline {
     let denoiser: any NetworkFamily
     let latents: LatentShape
     let scheduler: any Scheduler
+    let configurationName: String? = "sd3"
+    let doubt: (fact: String, advice: String)?
     private let encoders: StableDiffusion3TextEncoders
     var textEncoders: any TextEncoders { encoders }
 
     init(_ files: ModelFiles) throws(ModelFolderError) {
         self.files = files
         let clip: JSONValue = ["transformers", "CLIPTextModelWithProjection"]
-        try files.json("model_index.json").require([
+        let index = try files.json("model_index.json")
+        doubt =
+            index.parts.contains("text_encoder_3") && !files.has("text_encoder_3")
+            ? (
+                "\(files.path) lacks text_encoder_3, so zeros take the place of T5",
+                "download it first if you want it, since a student must be sampled as it was trained"
+            ) : nil
+        try index.require([
             "text_encoder": clip, "text_encoder_2": clip, "transformer": ["diffusers", "SD3Transformer2DModel"],
             "vae": ["diffusers", "AutoencoderKL"],
         ])

@@ -1,11 +1,12 @@
 import DMDDiffusion
 import DMDFiles
+import DMDModels
 import Foundation
 
 extension RunConfiguration {
     /// What makes a poor student, though a run can use it.
     package var doubts: [(fact: String, advice: String)] {
-        [teacherDoubt, teacherAverageDoubt, studentAverageDoubt].compactMap { $0 }
+        [teacherDoubt, teacher.model?.pipeline.doubt, teacherAverageDoubt, studentAverageDoubt].compactMap { $0 }
     }
 
     /// A moving average starts at the untrained weights, and keeps decay^updates of them. This share spoils it.

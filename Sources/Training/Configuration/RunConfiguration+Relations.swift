@@ -244,6 +244,12 @@ extension RunConfiguration {
             return nil
         }
         let proposal = scheduler.studentSigmas(sigmas.count).map { Double("\($0)") ?? 0 }
-        return "\(sigmas.yaml) are not evenly spaced timesteps, which diffusers needs; use \(proposal.yaml)"
+        let name = configuration.teacher.model?.pipeline.configurationName
+        let fault =
+            sigmas.count == 1
+            ? "is no level at which diffusers can start this model"
+            : "are not evenly spaced timesteps, which diffusers needs"
+        return "\(sigmas.yaml) \(fault); " + (name.map { "start from the configuration \($0), or " } ?? "")
+            + "use \(proposal.yaml)"
     }
 }

@@ -272,7 +272,11 @@ struct SampleCommand: ParsableCommand {
 
     /// Pictures of a published model. A single one has its own size and no border.
     private func draw(_ model: StableDiffusion, _ name: String) throws {
-        guard prompts.areGiven else { throw CommandFailure(.usage, "\(name) draws texts: add --prompt \"...\"") }
+        guard prompts.areGiven else {
+            throw CommandFailure(
+                .usage, "\(name) needs to know what to draw: add --prompt, such as \"\(model.examplePrompt)\"")
+        }
+        if let notice = model.notice { StandardError.write("dmd2: \(notice)\n") }
         let captions = try captions()
         let output = try outputPath(of: captions[0])
         let pictures = try stableDiffusion.draw(model, captions, seed: seed ?? 0, guidance: prompts.guidance)

@@ -1,3 +1,4 @@
+import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
@@ -15,11 +16,11 @@ package struct ClassImageKind: PictureKind {
 
     package static let relations = pictureRelations
 
-    /// Finds a missing or foreign DINOv2 before the run begins.
+    /// Finds a missing or foreign DINOv2 before the run begins or goes on.
     package static func readFiles(into configuration: inout RunConfiguration) throws(ConfigurationError) {
         guard !configuration.evaluate.features.isEmpty else { return }
         do throws(ModelFolderError) { _ = try DINOv2(configuration.evaluate.features) } catch {
-            throw .unusableFile(key: "evaluate.features", reason: "\(error)", status: error.exitStatus)
+            throw .unusableFile(key: "evaluate.features", reason: "\(error)", status: .badConfiguration)
         }
     }
 
@@ -57,8 +58,12 @@ package struct ClassImageKind: PictureKind {
     }
 
     package func findings(on source: any ExampleSource) -> [Finding] {
-        findings(
-            on: source, missing: MissingFigures.distance(real: source.count, drawn: configuration.evaluate.images))
+        let (real, drawn) = (source.count, configuration.evaluate.images)
+        let missing = [
+            MissingFigures.distance(real: real, drawn: drawn),
+            (try? PretrainedJudge(configuration))?.omission(real: real, drawn: drawn),
+        ].compactMap(\.self)
+        return findings(on: source, missing: missing.isEmpty ? nil : missing.joined(separator: "; "))
     }
 
     /// Measures the images of teacher and student against the data.

@@ -138,7 +138,7 @@ struct ModelCard {
 
             # \(name)
 
-            This model draws pictures of your words in \(steps == 1 ? "one step" : "\(steps) steps"). It is a student of \
+            This model draws a picture in \(steps == 1 ? "one step" : "\(steps) steps"). It is a student of \
             \(teacher), distilled with DMD2 (https://arxiv.org/abs/2405.14867) in \(updates) updates.
 
             ## Draw with diffusers
