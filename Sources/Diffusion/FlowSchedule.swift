@@ -28,3 +28,6 @@ struct FlowSchedule: NoiseProcess {
         deviation == 0 ? nil : (log(shift), deviation)
     }
 }
+
+/// Moves a time between 0 and 1 towards the noise. Formula (Esser et al. 2024, equation 23): k t / (1 + (k - 1) t).
+package func shiftedTime(_ t: Double, by k: Double) -> Double { k * t / (1 + (k - 1) * t) }

@@ -181,13 +181,11 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     /// The level at a quantile, from 0 to below 1, of the shifted distribution within a range.
     ///
-    /// Formula (Esser et al. 2024, equation 23): t = k s / (1 + (k - 1) s) for k = `levelShift` and an even s, where t is
-    /// index / 1000. With a flow schedule, this multiplies the schedule's own shift by k.
+    /// Index / 1000 is an even time, shifted by `levelShift`. With a flow schedule, this multiplies the schedule's own shift.
     package func shiftedIndex(in range: ClosedRange<Int>, at quantile: Float) -> Int {
-        func shifted(_ s: Double, by k: Double) -> Double { k * s / (1 + (k - 1) * s) }
         let levels = Double(NoiseSchedule.levels)
-        let ends = [range.lowerBound, range.upperBound + 1].map { shifted(Double($0) / levels, by: 1 / levelShift) }
-        let index = Int(levels * shifted(ends[0] + Double(quantile) * (ends[1] - ends[0]), by: levelShift))
+        let ends = [range.lowerBound, range.upperBound + 1].map { shiftedTime(Double($0) / levels, by: 1 / levelShift) }
+        let index = Int(levels * shiftedTime(ends[0] + Double(quantile) * (ends[1] - ends[0]), by: levelShift))
         return min(max(index, range.lowerBound), range.upperBound)
     }
 

@@ -50,7 +50,7 @@ package struct ModelFolder: Sendable {
     package var pictureSide: Int { resolution * pipeline.latents.pixelsPerLatent }
     package var pictureUnit: Int { pipeline.latents.unit * pipeline.latents.pixelsPerLatent }
     package var largestPictureSide: Int {
-        max(pipeline.latents.largestSide, resolution) * pipeline.latents.pixelsPerLatent
+        pipeline.latents.largestSide(trainedAt: resolution) * pipeline.latents.pixelsPerLatent
     }
 
     /// Prompts as the denoiser reads them, for pictures of this size in pixels.

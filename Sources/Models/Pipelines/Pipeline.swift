@@ -95,15 +95,19 @@ package struct LatentShape: Sendable, Equatable {
     package let pixelsPerLatent: Int
     /// The denoiser can only read sides that are multiples of this.
     package let unit: Int
-    /// At most four times the side, since somebody may give pixels for latents by mistake.
-    package let largestSide: Int
+    /// The longest side that the denoiser has positions for.
+    private let positionSide: Int
     /// True if diffusers cannot run a student of another side.
     var studentsKeepSide = false
 
     package init(side: Int, channels: Int, pixelsPerLatent: Int, unit: Int, largestSide: Int? = nil) {
         (self.side, self.channels, self.pixelsPerLatent, self.unit) = (side, channels, pixelsPerLatent, unit)
-        self.largestSide = min(largestSide ?? .max, 4 * side)
+        positionSide = largestSide ?? .max
     }
+
+    /// The longest side for a denoiser that was trained at `side`. It is limited, since somebody may give pixels for latents
+    /// by mistake.
+    func largestSide(trainedAt side: Int) -> Int { min(positionSide, 4 * side) }
 
     /// Why a student cannot learn latents of this side.
     func faults(ofResolution resolution: Int) -> [NetworkFault] {
@@ -113,9 +117,9 @@ package struct LatentShape: Sendable, Equatable {
                 "\(resolution) latents along a side are not \(side), the only size at which diffusers runs this model"
             } else if !resolution.isMultiple(of: unit) {
                 "\(resolution) latents along a side are not a multiple of \(unit); the model was trained with \(side)"
-            } else if resolution > largestSide {
+            } else if resolution > largestSide(trainedAt: side) {
                 "\(resolution) latents along a side are \(pixelsPerLatent * resolution) pixels; \(trained); use at most "
-                    + "\(largestSide)"
+                    + "\(largestSide(trainedAt: side))"
             } else {
                 nil
             }
@@ -135,8 +139,9 @@ package protocol TextEncoders: Sendable {
     /// How much of a prompt the encoders read, for people.
     var readableLength: String { get }
 
-    func states(of prompts: [String], precision: DMDKernels.ElementType) throws(ModelFolderError) -> [EncodedText
-        .States]
+    func states(
+        of prompts: [String], precision: DMDKernels.ElementType
+    ) throws(ModelFolderError) -> [EncodedText.States]
     /// `EncodedText.sizes` of whole pictures of this size in pixels.
     func sizes(height: Int, width: Int) -> [Float]
     /// The prompts of which the encoders read only the beginning. Throws if they cannot read one at all.

@@ -17,9 +17,8 @@ struct FlowScheduler: Scheduler {
     /// The t of each step. The shift counts twice at the lower end, as in diffusers.
     private static func times(_ count: Int, shift: Double, terminal: Double?) -> [Double] {
         guard count > 1 else { return [1] }
-        func shifted(_ s: Double) -> Double { shift * s / (1 + (shift - 1) * s) }
-        let lowest = shifted(1 / Double(NoiseSchedule.levels))
-        let times = (0..<count).map { shifted(1 + (lowest - 1) * Double($0) / Double(count - 1)) }
+        let lowest = shiftedTime(1 / Double(NoiseSchedule.levels), by: shift)
+        let times = (0..<count).map { shiftedTime(1 + (lowest - 1) * Double($0) / Double(count - 1), by: shift) }
         return terminal.map { terminal in times.map { 1 - (1 - $0) * (1 - terminal) / (1 - times[count - 1]) } }
             ?? times
     }

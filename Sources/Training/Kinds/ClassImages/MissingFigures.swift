@@ -7,10 +7,13 @@ enum MissingFigures {
     static let fewestForDistance = FrechetDistance.minimumSamples(featureCount: ImageClassifier.featureCount)
 
     /// Nil if there is a Fréchet distance. `drawn` is how many images the generator draws, as the key `key` says.
-    static func distance(real: Int, drawn: Int, _ key: String = "evaluate.images") -> String? {
-        min(real, drawn) >= fewestForDistance
+    static func distance(
+        real: Int, drawn: Int, _ key: String = "evaluate.images", name: String = "Fréchet distance",
+        fewest: Int = fewestForDistance
+    ) -> String? {
+        min(real, drawn) >= fewest
             ? nil
-            : "Fréchet distance left out: it needs \(fewestForDistance) images in the data and in \(key); there are "
+            : "\(name) left out: it needs \(NumberText.count(fewest)) images in the data and in \(key); there are "
                 + "\(NumberText.count(real)) and \(NumberText.count(drawn))"
     }
 

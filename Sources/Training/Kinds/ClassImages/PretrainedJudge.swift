@@ -30,11 +30,9 @@ final class PretrainedJudge {
 
     /// Why there is no distance; nil if there is one. `drawn` is how many images a generator draws, as the key `key` says.
     func omission(real: Int, drawn: Int, _ key: String = "evaluate.images") -> String? {
-        let fewest = FrechetDistance.minimumSamples(featureCount: featureCount)
-        return min(real, drawn, mostImages) >= fewest
-            ? nil
-            : "DINOv2's distance left out: it needs \(NumberText.count(fewest)) images in the data and in \(key); there are "
-                + "\(NumberText.count(real)) and \(NumberText.count(min(drawn, mostImages)))"
+        MissingFigures.distance(
+            real: real, drawn: min(drawn, mostImages), key, name: "DINOv2's distance",
+            fewest: FrechetDistance.minimumSamples(featureCount: featureCount))
     }
 
     /// The distance of images with these features to the data; nil if there are too few. Collective.
