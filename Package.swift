@@ -146,7 +146,7 @@ let package = Package(
             name: "DMDTrainingTestSupport",
             dependencies: [
                 "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDKernels", "DMDRuns",
-                "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
+                "DMDTensors", "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
             ], path: "Tests/TrainingTestSupport", swiftSettings: settings),
         tests("Kernels", ["DMDKernels", "DMDDevices"]),
         tests("Devices", ["DMDDevices", "DMDTestSupport"]),

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Writes SD 3.5 medium and PixArt-Σ in their published sizes with random weights, and times their transformers in PyTorch.
+"""Writes published models in their real sizes with random weights, and times their transformers in PyTorch.
 
   torch_transformers.py write FOLDER            FOLDER/sd35 and FOLDER/pixart for 512 pixels, which share T5 XXL: 18 GB
+  torch_transformers.py write-unets FOLDER      FOLDER/sd15 and FOLDER/sdxl: 9 GB
   torch_transformers.py time FOLDER/pixart      one call without gradient, to compare with `dmd2 bench model --part forward`
 
 `time` prints one JSON line: seconds (median) and peak resident memory. Needs torch, diffusers and transformers.
@@ -10,7 +11,7 @@ import argparse, json, os, resource, shutil, statistics, time
 from pathlib import Path
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("action", choices=["write", "time"])
+parser.add_argument("action", choices=["write", "write-unets", "time"])
 parser.add_argument("folder", type=Path)
 parser.add_argument("--precision", choices=["float32", "bfloat16"], default="float32")
 parser.add_argument("--threads", type=int, default=os.cpu_count())
@@ -21,18 +22,17 @@ arguments = parser.parse_args()
 import diffusers
 import torch
 
-SMALL = Path(__file__).resolve().parent.parent / "Tests/ModelsTests/Fixtures/transformers"
+SMALL = Path(__file__).resolve().parent.parent / "Tests/ModelsTests/Fixtures"
 VAE = dict(block_out_channels=[128, 256, 512, 512], norm_num_groups=32, layers_per_block=2)
+CLIP_L = dict(hidden_size=768, intermediate_size=3072, num_hidden_layers=12, num_attention_heads=12, projection_dim=768)
+CLIP_G = dict(hidden_size=1280, intermediate_size=5120, num_hidden_layers=32, num_attention_heads=20, projection_dim=1280)
 # What differs from the tests' small pipelines.
 PARTS = {
     "sd35": {
         "transformer": dict(
             num_layers=24, num_attention_heads=24, attention_head_dim=64, caption_projection_dim=1536, joint_attention_dim=4096,
             pooled_projection_dim=2048, dual_attention_layers=list(range(13)), pos_embed_max_size=384, sample_size=64),
-        "text_encoder": dict(
-            hidden_size=768, intermediate_size=3072, num_hidden_layers=12, num_attention_heads=12, projection_dim=768),
-        "text_encoder_2": dict(
-            hidden_size=1280, intermediate_size=5120, num_hidden_layers=32, num_attention_heads=20, projection_dim=1280),
+        "text_encoder": CLIP_L, "text_encoder_2": CLIP_G,
         "text_encoder_3": dict(d_model=4096, d_ff=10240, d_kv=64, num_heads=64, num_layers=24, vocab_size=32128),
         "vae": VAE},
     "pixart": {
@@ -40,6 +40,17 @@ PARTS = {
             num_layers=28, num_attention_heads=16, attention_head_dim=72, caption_channels=4096, cross_attention_dim=1152,
             sample_size=64, interpolation_scale=1),
         "vae": VAE},
+    "sd15": {
+        "unet": dict(
+            block_out_channels=[320, 640, 1280, 1280], attention_head_dim=8, cross_attention_dim=768, norm_num_groups=32,
+            sample_size=64),
+        "text_encoder": CLIP_L, "vae": VAE},
+    "sdxl": {
+        "unet": dict(
+            block_out_channels=[320, 640, 1280], attention_head_dim=[5, 10, 20], cross_attention_dim=2048, norm_num_groups=32,
+            transformer_layers_per_block=[1, 2, 10], addition_time_embed_dim=256, projection_class_embeddings_input_dim=2816,
+            sample_size=128),
+        "text_encoder": CLIP_L, "text_encoder_2": CLIP_G, "vae": VAE},
 }
 
 
@@ -60,9 +71,9 @@ def write_weights(path, network):
                 file.write(numbers[:shape.numel() - start])
 
 
-def write(root):
+def write(root, **models):
     import transformers
-    for name, small in (("sd35", "tiny-sd3"), ("pixart", "tiny-pixart")):
+    for name, small in models.items():
         shutil.copytree(SMALL / small, root / name, ignore=shutil.ignore_patterns("expected.*", "*.safetensors"))
         index = json.loads((root / name / "model_index.json").read_text())
         for part, changes in PARTS[name].items():
@@ -75,6 +86,10 @@ def write(root):
                 else:
                     network = network_class(config).from_config(config)
             write_weights(folder / f"{'model' if library == 'transformers' else 'diffusion_pytorch_model'}.safetensors", network)
+
+
+def write_transformers(root):
+    write(root, sd35="transformers/tiny-sd3", pixart="transformers/tiny-pixart")
     shutil.rmtree(root / "pixart/text_encoder")
     (root / "pixart/text_encoder").symlink_to("../sd35/text_encoder_3")
 
@@ -107,4 +122,7 @@ def time_call(folder):
         "peak_mib": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024}))
 
 
-(write if arguments.action == "write" else time_call)(arguments.folder)
+if arguments.action == "write-unets":
+    write(arguments.folder, sd15="tiny-sd15", sdxl="tiny-sdxl")
+else:
+    (write_transformers if arguments.action == "write" else time_call)(arguments.folder)

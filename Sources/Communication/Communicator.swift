@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// Every operation but `abort` is collective: all ranks call the same operations in the same order, with sizes that
 /// agree, or the group waits forever. No operation allocates in proportion to its data, except `gather`.
-/// Threading: one thread per rank, the one that made the communicator.
+/// Threading: one thread of a rank at a time.
 package protocol Communicator: AnyObject {
     /// This process's number, in `0..<size`.
     var rank: Int { get }
@@ -52,11 +52,14 @@ package protocol Communicator: AnyObject {
 package struct Transfer {
     /// The other rank.
     package var peer: Int
-    /// The elements to read (sending) or to overwrite (receiving).
-    package var values: UnsafeMutableBufferPointer<Float>
+    /// The bytes to read (sending) or to overwrite (receiving).
+    package var bytes: UnsafeMutableRawBufferPointer
 
-    /// Makes a transfer of `values` with rank `peer`.
-    package init(peer: Int, values: UnsafeMutableBufferPointer<Float>) { (self.peer, self.values) = (peer, values) }
+    package init(peer: Int, bytes: UnsafeMutableRawBufferPointer) { (self.peer, self.bytes) = (peer, bytes) }
+
+    package init(peer: Int, values: UnsafeMutableBufferPointer<Float>) {
+        self.init(peer: peer, bytes: UnsafeMutableRawBufferPointer(values))
+    }
 }
 
 extension Communicator {
@@ -80,7 +83,7 @@ extension Communicator {
 /// Counts the operations of its group that a rank has entered. All ranks enter the same ones in the same order. If
 /// ranks stand still, the others wait for the one with the lowest count.
 ///
-/// Threading: the rank's thread counts, any thread reads.
+/// Threading: any thread.
 package final class CollectiveCounter: Sendable {
     private let entered = Atomic<Int>(0)
 

@@ -1,194 +1,269 @@
 package import DMDCoordination
+import DMDKernels
 package import DMDTensors
 
-/// Sums the gradients of a network over all microbatches of a batch, whichever ranks they are on.
-///
-/// Each step, every rank calls `add` once per microbatch it owns, in ascending order, and then `finish`. Gradients stay on the
-/// device where the network computes. Only sums for other ranks go through the host's memory.
-/// Threading: the thread of the communicator.
-package protocol GradientReduction: AnyObject {
-    /// The microbatches this rank computes.
-    var ownedMicrobatches: Range<Int> { get }
+/// A network whose gradients are summed.
+package struct SummedNetwork {
+    let elementCount: Int
+    let ownership: Ownership
+    /// False if every rank needs the whole sum.
+    let isShared: Bool
+    let rounding: WeightRounding?
+    let metricCount: Int
+    let arithmetic: any ParameterArithmetic
 
-    /// Adds a microbatch. `body` adds its gradient to a flat tensor of zeros, and returns its metrics, which are summed too.
-    ///
-    /// Does not allocate memory for gradients. If `body` throws, the microbatch counts as not yet given. Traps if
-    /// `microbatch` is not the next one owned by this rank.
-    func add(_ microbatch: Int, _ body: (_ gradient: Tensor) throws -> [Float]) rethrows
+    /// A network of which each of `rankCount` ranks gets the whole sum.
+    package init(
+        _ layout: ParameterLayout, rankCount: Int, metricCount: Int = 0,
+        arithmetic: any ParameterArithmetic = HostArithmetic()
+    ) {
+        (elementCount, ownership) = (layout.elementCount, Ownership(layout, rankCount: rankCount))
+        (isShared, rounding, self.metricCount, self.arithmetic) = (false, nil, metricCount, arithmetic)
+    }
 
-    /// Returns the sum over all microbatches, the same bits on every rank. Collective.
-    ///
-    /// Traps if a microbatch of this rank is missing.
-    func finish() throws(CommunicationError) -> GradientSum
+    /// The network of an optimiser. Each rank gets as much of the sum as it holds of the optimiser.
+    package init(_ optimizer: NetworkOptimizer, rankCount: Int, metricCount: Int) {
+        let layout = optimizer.weights.layout
+        (elementCount, isShared, rounding) = (layout.elementCount, optimizer.isShared, optimizer.rounding)
+        ownership = isShared ? optimizer.ownership : Ownership(layout, rankCount: rankCount)
+        (self.metricCount, arithmetic) = (metricCount, optimizer.weights.arithmetic)
+    }
 }
 
-/// The result of a ``GradientReduction``.
+/// The sums over all microbatches of a batch.
 package struct GradientSum {
-    /// It belongs to the reduction and is valid until the next microbatch is added. The caller may change it.
+    /// For a shared network, only this rank's runs are valid.
     package let gradient: ParameterValues
+    /// That of the whole gradient of a shared network; otherwise nil.
+    package let sumOfSquares: Double?
     package let metrics: [Float]
 }
 
-extension ReductionMode {
-    /// Makes a reduction of this kind over the ranks of `communicator`, for a network of this layout and some metrics.
-    ///
-    /// `arithmetic` is that of the network. Traps unless `microbatchCount` is a power of two and at least the number of
-    /// ranks.
-    package func makeReduction(
-        of layout: ParameterLayout, metricCount: Int = 0, microbatchCount: Int, communicator: any Communicator,
-        _ arithmetic: any ParameterArithmetic = HostArithmetic()
-    ) -> any GradientReduction {
-        let tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: communicator.size)
-        let buffers = ReductionBuffers.ofAllRanks(self, tree)[communicator.rank]
-        let own = (0..<buffers.ownSums).map { _ in PartialSum(layout, metricCount: metricCount, arithmetic) }
-        return switch self {
-        case .stable:
-            TreeReduction(communicator, tree, own, layout.summedRuns(rankCount: communicator.size), buffers)
-        case .fast: FastReduction(communicator, tree, own)
-        }
+/// Sums the gradients of a stage's networks over all microbatches of a batch, whichever ranks they are on.
+///
+/// With `stable`, the sums have the same bits at any number of ranks. Gradients stay on the device where the network
+/// computes; only sums for other ranks go through the host's memory. All networks use the same buffers in turns.
+///
+/// Calls that need other ranks only fill the ``agenda``. All ranks must make the same ones in the same order.
+package final class GradientReduction {
+    package let agenda: Agenda
+    /// The microbatches that this rank computes.
+    package let ownMicrobatches: Range<Int>
+    package let buffers: ReductionBuffers
+    private let mode: ReductionMode
+    private let networks: [SummedNetwork]
+    private let rank: Int
+    private let tree: MicrobatchTree
+    private let routes: Routes
+    /// For each network, the ranges whose squares this rank sums, and how many each rank has.
+    private let pieces: [(own: [Range<Int>], counts: [Int])]
+    private var free: [Storage]
+    private let staging: Tensor
+
+    /// A sum over some microbatches.
+    private typealias PartialSum = (storage: Storage, values: ParameterValues)
+
+    /// The rank's last microbatch, while it is computed. Its gradient is added to the sums before it, and leaves, bucket by
+    /// bucket.
+    private struct Departure {
+        let network: Int
+        /// The sums to add up, and those that leave: see ``sum(_:_:then:)``.
+        let operands: [PartialSum], sums: [PartialSum]
+        var buckets: ArraySlice<[Range<Int>]>
     }
-}
+    private var departure: Departure?
 
-/// How much memory of the host a reduction takes. The reductions themselves go by it.
-package struct ReductionBuffers: Sendable, Equatable {
-    /// The sums over some of a rank's own microbatches that exist at one time, each of the whole network.
-    let ownSums: Int
-    /// The sums of other ranks. Of each, the rank receives the run that it sums.
-    let receivedSums: Int
-
-    /// The buffers of each rank.
-    package static func ofAllRanks(_ mode: ReductionMode, _ tree: MicrobatchTree) -> [ReductionBuffers] {
-        let ranks = 0..<tree.rankCount
-        switch mode {
-        case .stable:
-            let sums = ranks.map { tree.subtrees(of: $0).count }
-            let all = sums.reduce(0, +)
-            return ranks.map {
-                ReductionBuffers(ownSums: tree.partialSumCountMax(of: $0), receivedSums: all - sums[$0])
-            }
-        case .fast:
-            return ranks.map { ReductionBuffers(ownSums: min(tree.microbatches(of: $0).count, 2), receivedSums: 0) }
-        }
-    }
-
-    /// The bytes for a network, without its few metrics. The rank sums the elements of `run`.
-    package func byteCount(_ layout: ParameterLayout, _ run: Range<Int>) -> Int {
-        4 * (ownSums * layout.elementCount + receivedSums * run.count)
-    }
-}
-
-/// The sum over microbatches as a local sum and one all-reduce. The bits depend on the number of ranks.
-final class FastReduction: GradientReduction {
-    var ownedMicrobatches: Range<Int> { turns.owned }
-    private let communicator: any Communicator
-    private var turns: MicrobatchTurns
-    /// The sum, and a place for a further microbatch if the rank has any.
-    private let sums: [PartialSum]
-
-    fileprivate init(_ communicator: any Communicator, _ tree: MicrobatchTree, _ sums: [PartialSum]) {
-        (self.communicator, self.sums) = (communicator, sums)
-        turns = MicrobatchTurns(owned: tree.microbatches(of: communicator.rank))
-    }
-
-    func add(_ microbatch: Int, _ body: (_ gradient: Tensor) throws -> [Float]) rethrows {
-        turns.check(microbatch)
-        if microbatch == turns.owned.lowerBound {
-            try sums[0].set(body)
-        } else {
-            try sums[1].set(body)
-            sums[0].add(sums[1])
-        }
-        turns.advance()
-    }
-
-    func finish() throws(CommunicationError) -> GradientSum {
-        turns.finish()
-        if communicator.size > 1 {
-            sums[0].moveToHost()
-            try communicator.allReduceSum(sums[0].elements)
-        }
-        return sums[0].result
-    }
-}
-
-/// Checks that a rank adds each of its microbatches, in ascending order.
-struct MicrobatchTurns {
-    let owned: Range<Int>
-    private var next: Int
-
-    init(owned: Range<Int>) { (self.owned, next) = (owned, owned.lowerBound) }
-
-    /// Traps: if it is not this microbatch's turn.
-    func check(_ microbatch: Int) {
+    /// Traps unless `microbatchCount` is a power of two and at least the number of ranks.
+    package init(_ mode: ReductionMode, of networks: [SummedNetwork], microbatchCount: Int, link: any Link) {
+        let (rank, rankCount) = (link.rank, link.machines.rankCount)
         precondition(
-            microbatch == next && owned.contains(microbatch), "reduction: microbatch \(microbatch), expected \(next)")
+            networks.allSatisfy { $0.ownership.rankCount == rankCount && (mode == .stable || !$0.isShared) },
+            "GradientReduction: an optimiser is shared in another way than \(rankCount) ranks sum")
+        (self.mode, self.networks, self.rank, agenda) = (mode, networks, rank, Agenda(link))
+        tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount)
+        (ownMicrobatches, routes) = (tree.microbatches(of: rank), Routes(rank: rank, link.machines, tree))
+        pieces = networks.map { network in
+            let all = (0..<rankCount).map { network.isShared ? network.ownership.pieces(of: $0) : [] }
+            return (all[rank], all.map(\.count))
+        }
+        let buffers = ReductionBuffers(
+            mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, link.machines, tree)
+        free = (0..<buffers.sumCount).map { _ in Storage(unpooled: buffers.sumLength) }
+        staging = Tensor(Storage(unpooled: buffers.stagingLength), offset: 0, shape: Shape(buffers.stagingLength))
+        self.buffers = buffers
     }
 
-    mutating func advance() { next += 1 }
+    /// Computes this rank's microbatches of a network, and plans their sum with those of the other ranks.
+    ///
+    /// `accumulate` adds the gradient of a microbatch to zeros, and returns its metrics. `use` is called when its turn on the
+    /// agenda comes, and must not keep the gradient.
+    package func sum(
+        _ index: Int, _ accumulate: (_ microbatch: Int, _ gradient: Tensor) throws -> [Float],
+        then use: @escaping (GradientSum) -> Void
+    ) throws {
+        let network = networks[index]
+        var (sums, pending, metrics) = ([PartialSum](), PendingSubtrees(), [Float]())
+        defer { departure = nil }
+        for microbatch in ownMicrobatches {
+            // The sum of another network may still hold the buffers.
+            try agenda.finish { !free.isEmpty }
+            let storage = free.removeLast()
+            let gradient = ParameterValues(Tensor(storage, offset: 0, shape: Shape(network.elementCount)))
+            let mergeCount = mode == .stable ? pending.push(Subtree(level: 0, index: microbatch)) : sums.count
+            sums.append((storage, gradient))
+            let operands = Array(sums.suffix(mergeCount + 1))
+            sums.removeLast(mergeCount)
+            if microbatch == ownMicrobatches.last {
+                departure = Departure(
+                    network: index, operands: operands, sums: sums, buckets: network.ownership.buckets[...])
+            }
+            try network.arithmetic.accumulate(in: gradient) { metrics += try accumulate(microbatch, $0) }
+            if departure == nil { add(operands, in: 0..<network.elementCount, of: network) } else { send(from: 0) }
+            free += operands.dropFirst().map(\.storage)
+        }
+        precondition(
+            metrics.count == ownMicrobatches.count * network.metricCount, "GradientReduction: \(metrics.count) metrics")
 
-    /// Traps: if a microbatch is missing.
-    mutating func finish() {
-        precondition(next == owned.upperBound, "reduction: finished before microbatch \(next)")
-        next = owned.lowerBound
-    }
-}
-
-/// A sum over some microbatches: the gradient, where the network computes, and the metrics. In the host's memory, the metrics
-/// follow the gradient, so both travel together.
-final class PartialSum {
-    /// Gradient and metrics. The gradient is only there after ``moveToHost()``, or if the network computes there.
-    let elements: UnsafeMutableBufferPointer<Float>
-    private let gradient: ParameterValues
-    private let metrics: UnsafeMutableBufferPointer<Float>
-    private let arithmetic: any ParameterArithmetic
-    private let memory: FloatBuffer
-
-    init(_ layout: ParameterLayout, metricCount: Int, _ arithmetic: any ParameterArithmetic) {
-        let count = layout.elementCount
-        memory = FloatBuffer(count: count + metricCount)
-        elements = memory.elements
-        metrics = UnsafeMutableBufferPointer(rebasing: elements[count...])
-        gradient = ParameterValues(
-            Tensor(Storage(borrowing: memory.start, capacity: count), offset: 0, shape: Shape(count)))
-        self.arithmetic = arithmetic
-    }
-
-    /// Takes the gradient and the metrics of a microbatch.
-    func set(_ body: (_ gradient: Tensor) throws -> [Float]) rethrows {
-        try arithmetic.accumulate(in: gradient) { gradient in
-            let values = try body(gradient)
-            precondition(values.count == metrics.count, "reduction: \(values.count) metrics, not \(metrics.count)")
-            _ = metrics.update(fromContentsOf: values)
+        let gradient = sums[0].values
+        if tree.rankCount > 1, !network.isShared {
+            if mode == .fast {
+                agenda.append(.allReduceSum(gradient.onHost.buffer))
+            } else {
+                gather(gradient, of: index)
+            }
+        }
+        share(metrics, of: index, gradient) { [unowned self, sums] sum in
+            use(sum)
+            gradient.forget()
+            free += sums.map(\.storage)
         }
     }
 
-    /// Adds another sum, whose memory on a device is free afterwards.
-    func add(_ other: PartialSum) {
-        arithmetic.add(other.gradient, to: gradient)
-        for index in metrics.indices { metrics[index] += other.metrics[index] }
+    /// Learns that the gradient that is being computed will not change any more from this element on.
+    package func gradientIsComplete(of index: Int, from element: Int) {
+        if departure?.network == index, mode == .stable { send(from: element) }
     }
 
-    /// Brings the gradient into the host's memory, where it may then change.
-    func moveToHost() {
-        _ = gradient.onHost
-        gradient.hasChangedOnHost()
+    /// Adds each operand to the one before it, from the last on.
+    private func add(_ operands: [PartialSum], in elements: Range<Int>, of network: SummedNetwork) {
+        for (left, right) in zip(operands, operands.dropFirst()).reversed() {
+            network.arithmetic.add(right.values[elements], to: left.values[elements])
+        }
     }
 
-    var result: GradientSum { GradientSum(gradient: gradient, metrics: Array(metrics)) }
+    /// Sends off the buckets that begin at or behind an element, from the last on.
+    private func send(from element: Int) {
+        guard let leaving = departure,
+            let first = leaving.buckets.firstIndex(where: { $0.elements.lowerBound >= element })
+        else { return }
+        let ready = leaving.buckets[first...]
+        departure?.buckets = leaving.buckets[..<first]
+        add(leaving.operands, in: ready.map(\.elements).elements, of: networks[leaving.network])
+        guard tree.rankCount > 1 else { return }
+        let own = leaving.sums.map { sum in
+            defer { sum.values.hasChangedOnHost() }
+            return sum.values.onHost.buffer
+        }
+        guard mode == .stable else { return }
+        for bucket in ready.reversed() { routes.sum(bucket, of: own, staging: staging.buffer, agenda) }
+    }
+
+    /// Plans that all ranks learn the metrics of all microbatches and the squares of all pieces, and add them up.
+    private func share(
+        _ metrics: [Float], of index: Int, _ gradient: ParameterValues, then use: @escaping (GradientSum) -> Void
+    ) {
+        let (network, pieces, rank, tree) = (networks[index], pieces[index], rank, tree)
+        let counts = pieces.counts.enumerated().map { $1 + tree.microbatches(of: $0).count * network.metricCount }
+        let memory = Tensor(uninitialized: Shape(2 * counts.reduce(0, +)))
+        let parts = UnsafeMutableRawBufferPointer(memory.buffer).cut(into: counts.map { 8 * $0 })
+        agenda.append {
+            let squares = network.isShared ? network.arithmetic.sumsOfSquares(of: gradient, in: pieces.own) : []
+            (squares + metrics.map(Double.init)).withUnsafeBytes { parts[rank].copyMemory(from: $0) }
+        }
+        routes.gather(parts, agenda)
+        agenda.append {
+            let figures = withExtendedLifetime(memory) { parts.map { Array($0.bindMemory(to: Double.self)) } }
+            let all = zip(figures, pieces.counts).flatMap { $0.dropFirst($1).map { Float($0) } }
+            let leaves = (0..<tree.microbatchCount).map { Subtree(level: 0, index: $0) }
+            let metrics = leaves.merging(
+                leaves.map { Array(all[($0.index * network.metricCount)...].prefix(network.metricCount)) }
+            ) { left, right, _ in zip(left, right).map(+) }
+            let squares = network.isShared ? network.ownership.total(ofPieces: figures) : nil
+            use(GradientSum(gradient: gradient, sumOfSquares: squares, metrics: metrics[0]))
+        }
+    }
+
+    /// Plans that every rank gets the other ranks' runs of a vector. With `rounding`, it must hold rounded values.
+    package func gather(_ vector: ParameterValues, of index: Int, rounding: WeightRounding? = nil) {
+        for bucket in networks[index].ownership.buckets {
+            guard let rounding else {
+                routes.gather(bucket.map { UnsafeMutableRawBufferPointer(vector[$0].onHost.buffer) }, agenda)
+                continue
+            }
+            let parts = UnsafeMutableRawBufferPointer(staging.buffer).cut(into: bucket.map(rounding.byteCount))
+            func forSegments(
+                of owner: Int, _ convert: (_ value: ActivationPointer, _ sent: ActivationPointer, Int) -> Void
+            ) {
+                guard var place = parts[owner].baseAddress else { return }
+                for (elements, type) in rounding.segments(of: bucket[owner]) {
+                    convert(vector[elements].onHost.activations, ActivationPointer(place, type), elements.count)
+                    place += elements.count * type.byteCount
+                }
+            }
+            agenda.append { [rank] in forSegments(of: rank) { Elementwise.convert($0, into: $1, count: $2) } }
+            routes.gather(parts, agenda)
+            agenda.append { [rank] in
+                for owner in bucket.indices where owner != rank {
+                    forSegments(of: owner) { Elementwise.convert($1, into: $0, count: $2) }
+                }
+            }
+        }
+    }
+
+    /// The whole of a vector that the ranks share. It lies in a buffer of the gradients, so it is valid until the next sum or
+    /// the next call. Collective.
+    package func whole(_ values: OwnedValues, of index: Int) throws(CommunicationError) -> Tensor {
+        try agenda.finish()
+        let vector = ParameterValues(Tensor(free[0], offset: 0, shape: Shape(networks[index].elementCount)))
+        values.copy(into: vector)
+        gather(vector, of: index)
+        try agenda.finish()
+        return vector.onHost
+    }
 }
 
-/// A fixed block of `Float`s that begins at a cache line. The system provides its pages on first use.
-final class FloatBuffer {
-    let start: UnsafeMutablePointer<Float>
-    let elements: UnsafeMutableBufferPointer<Float>
+/// How much memory of the host a rank's reduction takes. The reduction itself goes by it.
+package struct ReductionBuffers: Sendable, Equatable {
+    /// The sums over some of a rank's own microbatches that exist at one time, and the floats of each.
+    package let sumCount: Int, sumLength: Int
+    /// The floats of a bucket's parts that arrive from other ranks.
+    package let stagingLength: Int
 
-    init(count: Int) {
-        let cacheLine = 64
-        let base = UnsafeMutableRawPointer.allocate(
-            byteCount: max(count, 1) * MemoryLayout<Float>.stride, alignment: cacheLine)
-        start = base.bindMemory(to: Float.self, capacity: count)
-        elements = UnsafeMutableBufferPointer(start: start, count: count)
+    package init(
+        _ mode: ReductionMode, of networks: [(ownership: Ownership, rounding: WeightRounding?)], rank: Int,
+        _ machines: Machines, _ tree: MicrobatchTree
+    ) {
+        let own = mode == .stable ? tree.partialSumCountMax(of: rank) : min(tree.microbatches(of: rank).count, 2)
+        // Between machines, one network's sum travels while the next is computed.
+        sumCount = max(own, machines.ranks.count > 1 ? min(networks.count, 2) : 1)
+        sumLength = networks.map { $0.ownership.buckets.map(\.elements).elements.count }.max() ?? 0
+        let routes = Routes(rank: rank, machines, tree)
+        let lengths = networks.flatMap { ownership, rounding in
+            ownership.buckets.map { max(routes.receivedCount($0), (rounding?.byteCount(of: $0.elements) ?? 0) / 4) }
+        }
+        stagingLength = mode == .stable && tree.rankCount > 1 ? lengths.max() ?? 0 : 0
     }
 
-    deinit { UnsafeMutableRawPointer(start).deallocate() }
+    package var byteCount: Int { 4 * (sumCount * sumLength + stagingLength) }
+}
+
+extension UnsafeMutableRawBufferPointer {
+    /// Parts of these lengths, one after the other.
+    fileprivate func cut(into byteCounts: [Int]) -> [Self] {
+        var start = 0
+        return byteCounts.map { count in
+            defer { start += count }
+            return Self(rebasing: self[start..<start + count])
+        }
+    }
 }

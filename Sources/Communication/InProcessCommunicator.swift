@@ -71,9 +71,9 @@ package final class InProcessCommunicator: Communicator {
                 preconditionFailure("exchange: rank \(transfer.peer) sends less than rank \(rank) expects")
             }
             precondition(
-                source.values.count == transfer.values.count,
-                "exchange: \(source.values.count) elements sent, \(transfer.values.count) expected")
-            _ = transfer.values.update(fromContentsOf: source.values)
+                source.bytes.count == transfer.bytes.count,
+                "exchange: \(source.bytes.count) bytes sent, \(transfer.bytes.count) expected")
+            transfer.bytes.copyMemory(from: UnsafeRawBufferPointer(source.bytes))
         }
         precondition(waiting.allSatisfy(\.isEmpty), "exchange: more was sent to rank \(rank) than it expects")
         try barrier()
@@ -179,23 +179,4 @@ private final class Outcomes<Output: Sendable>: Sendable {
         for entry in all { if case .failure(let error) = entry.outcome { throw error } }
         return try all.sorted { $0.rank < $1.rank }.map { try $0.outcome.get() }
     }
-}
-
-private final class ThreadBody: Sendable {
-    let run: @Sendable () -> Void
-    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
-}
-
-private func startThread(_ run: @escaping @Sendable () -> Void) -> pthread_t {
-    var thread = pthread_t()
-    let body = Unmanaged.passRetained(ThreadBody(run)).toOpaque()
-    let code = pthread_create(
-        &thread, nil,
-        { argument in
-            guard let argument else { return nil }
-            Unmanaged<ThreadBody>.fromOpaque(argument).takeRetainedValue().run()
-            return nil
-        }, body)
-    precondition(code == 0, "in-process group: a thread could not be started, error \(code)")
-    return thread
 }

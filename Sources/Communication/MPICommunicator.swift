@@ -1,15 +1,16 @@
 import CDMDOpenMPI
 import Glibc
+import Synchronization
 
 /// All processes of one `mpirun`, over Open MPI. A process can make only one communicator, and only once.
 ///
-/// Threading: confined to the thread that made it (`MPI_THREAD_FUNNELED`); a call from another one traps.
+/// Threading: one thread at a time (`MPI_THREAD_SERIALIZED`); a call during that of another thread traps.
 package final class MPICommunicator: Communicator {
     package let rank: Int
     package let size: Int
     package let collectives = CollectiveCounter()
     private let world: MPI_Comm
-    private let owner = pthread_self()
+    private let isInCall = Atomic(false)
     /// MPI counts are `Int32`. Larger buffers travel in pieces of at most this many elements.
     private let pieceCount: Int
 
@@ -35,8 +36,8 @@ package final class MPICommunicator: Communicator {
         // During a message, a waiting rank lets others have the core. A value from `mpirun --mca` or the user stays.
         setenv("OMPI_MCA_mpi_yield_when_idle", "1", 0)
         // Until the handler is set, Open MPI ends the process on an error by itself, with its own message.
-        let code = MPI_Init_thread(nil, nil, Int32(MPI_THREAD_FUNNELED), &provided)
-        guard code == MPI_SUCCESS, provided >= Int32(MPI_THREAD_FUNNELED) else {
+        let code = MPI_Init_thread(nil, nil, Int32(MPI_THREAD_SERIALIZED), &provided)
+        guard code == MPI_SUCCESS, provided >= Int32(MPI_THREAD_SERIALIZED) else {
             throw CommunicationError(
                 operation: "MPI start", rank: 0, size: 0,
                 reason: "MPI_Init_thread returned \(code) and thread level \(provided)")
@@ -63,11 +64,11 @@ package final class MPICommunicator: Communicator {
         endRank(code)
     }
 
-    /// Calls MPI, and throws the error that it reports. Traps first if this is not the thread that started MPI, because
-    /// MPI was told to expect only that one.
+    /// Calls MPI, and throws the error that it reports. Traps first if another thread is in MPI, which was told to
+    /// expect one at a time.
     private func check(_ operation: String, _ call: @autoclosure () -> Int32) throws(CommunicationError) {
-        precondition(
-            pthread_equal(owner, pthread_self()) != 0, "\(operation): MPI belongs to the thread that started it")
+        precondition(!isInCall.exchange(true, ordering: .acquiring), "\(operation): another thread is in MPI")
+        defer { isInCall.store(false, ordering: .releasing) }
         let code = call()
         guard code != MPI_SUCCESS else { return }
         let reason = withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(MPI_MAX_ERROR_STRING)) { text in
@@ -96,7 +97,7 @@ package final class MPICommunicator: Communicator {
 extension MPICommunicator {
     /// Enters an operation, and returns when all ranks have.
     ///
-    /// The wait may be long, for example while rank 0 evaluates. Open MPI would keep a core busy, so a rank that has
+    /// The wait may be long, for example while another rank computes its last microbatch. Open MPI would keep a core busy, so a rank that has
     /// waited for 2.5 ms looks again and again, and sleeps between the looks for a fiftieth of the time that it has
     /// waited. Only here: for the data themselves, both sides must be awake.
     private func meet(_ operation: String) throws(CommunicationError) {
@@ -184,10 +185,10 @@ extension MPICommunicator {
                 var posted = 0
                 // Receives come first, so that MPI can write an arriving message directly to its destination.
                 try post(receiving, "receive", &posted, requests) { base, count, peer, request in
-                    MPI_Irecv(base, count, shim_mpi_float(), peer, 0, world, request)
+                    MPI_Irecv(base, count, shim_mpi_byte(), peer, 0, world, request)
                 }
                 try post(sending, "send", &posted, requests) { base, count, peer, request in
-                    MPI_Isend(base, count, shim_mpi_float(), peer, 0, world, request)
+                    MPI_Isend(base, count, shim_mpi_byte(), peer, 0, world, request)
                 }
                 try check(
                     "exchange", MPI_Waitall(Int32(requestCount), requests.baseAddress, shim_mpi_statuses_ignore()))
@@ -197,18 +198,18 @@ extension MPICommunicator {
     }
 
     private func requestCount(of transfers: [Transfer]) -> Int {
-        transfers.reduce(0) { $0 + ($1.values.count + pieceCount - 1) / pieceCount }
+        transfers.reduce(0) { $0 + ($1.bytes.count + pieceCount - 1) / pieceCount }
     }
 
     private func post(
         _ transfers: [Transfer], _ operation: String, _ posted: inout Int,
         _ requests: UnsafeMutableBufferPointer<MPI_Request?>,
-        _ start: (UnsafeMutablePointer<Float>, Int32, Int32, UnsafeMutablePointer<MPI_Request?>) -> Int32
+        _ start: (UnsafeMutableRawPointer, Int32, Int32, UnsafeMutablePointer<MPI_Request?>) -> Int32
     ) throws(CommunicationError) {
         for transfer in transfers {
             precondition(transfer.peer != rank, "exchange: rank \(rank) with itself")
-            guard let base = transfer.values.baseAddress, let requests = requests.baseAddress else { continue }
-            try forEachPiece(of: transfer.values.count) { (offset, count) throws(CommunicationError) in
+            guard let base = transfer.bytes.baseAddress, let requests = requests.baseAddress else { continue }
+            try forEachPiece(of: transfer.bytes.count) { (offset, count) throws(CommunicationError) in
                 try check(operation, start(base + offset, count, Int32(transfer.peer), requests + posted))
                 posted += 1
             }

@@ -37,9 +37,14 @@ package struct MicrobatchTree: Sendable, Equatable {
     }
 
     /// The largest complete subtrees that lie within the microbatches of `rank`, from left to right.
-    package func subtrees(of rank: Int) -> [Subtree] {
+    package func subtrees(of rank: Int) -> [Subtree] { subtrees(of: rank..<rank + 1) }
+
+    /// The same for the microbatches of neighbouring ranks together.
+    package func subtrees(of ranks: Range<Int>) -> [Subtree] {
         var pending = PendingSubtrees()
-        for microbatch in microbatches(of: rank) { _ = pending.push(Subtree(level: 0, index: microbatch)) }
+        for microbatch in ranks.map(microbatches(of:)).joined() {
+            _ = pending.push(Subtree(level: 0, index: microbatch))
+        }
         return pending.subtrees
     }
 
@@ -50,22 +55,6 @@ package struct MicrobatchTree: Sendable, Equatable {
             let mergeCount = pending.push(Subtree(level: 0, index: microbatch))
             return max(highest, pending.subtrees.count + mergeCount)
         }
-    }
-
-    /// The additions that turn the sums of all ranks' subtrees into the sum of the root. The subtrees are numbered from
-    /// left to right, and the result is in number 0.
-    package var merges: [Merge] {
-        var pending = PendingSubtrees()
-        var numbers: [Int] = []
-        var merges: [Merge] = []
-        for (number, subtree) in (0..<rankCount).flatMap(subtrees(of:)).enumerated() {
-            numbers.append(number)
-            for _ in 0..<pending.push(subtree) {
-                let right = numbers.removeLast()
-                merges.append(Merge(left: numbers[numbers.count - 1], right: right))
-            }
-        }
-        return merges
     }
 }
 
@@ -89,17 +78,6 @@ package struct Subtree: Sendable, Equatable {
     }
 }
 
-/// One addition of the merge. Number `left` becomes `left + right`, and `right` is no longer needed.
-package struct Merge: Sendable, Equatable {
-    /// The summand on the left, and the place of the sum.
-    package var left: Int
-    /// The summand on the right.
-    package var right: Int
-
-    /// Makes an addition of `right` to `left`.
-    package init(left: Int, right: Int) { (self.left, self.right) = (left, right) }
-}
-
 /// Subtrees in order of arrival, from left to right. Two siblings merge as soon as both are there, like the carries in
 /// a binary counter.
 struct PendingSubtrees {
@@ -117,6 +95,20 @@ struct PendingSubtrees {
         subtrees.append(carried)
         return mergeCount
     }
+}
 
-    mutating func removeAll() { subtrees.removeAll(keepingCapacity: true) }
+extension [Subtree] {
+    /// Merges neighbouring subtrees as far as possible, and returns the sums of those that remain. `sums` has one for each
+    /// subtree. `add` gets a left and a right sibling, and their parent.
+    func merging<Sum>(_ sums: [Sum], _ add: (_ left: Sum, _ right: Sum, _ parent: Subtree) -> Sum) -> [Sum] {
+        var (pending, merged) = (PendingSubtrees(), [Sum]())
+        for (var subtree, var sum) in zip(self, sums) {
+            for _ in 0..<pending.push(subtree) {
+                subtree = subtree.parent
+                sum = add(merged.removeLast(), sum, subtree)
+            }
+            merged.append(sum)
+        }
+        return merged
+    }
 }

@@ -78,6 +78,8 @@ package final class Convolution {
     private lazy var dataPass = DataPass(layouts, hint: forwardDescription)
     private lazy var transposedPass = TransposedPass(key.shape, key.image)
     private lazy var weightsPass = WeightsPass(layouts, hint: forwardDescription)
+    private lazy var repacking = Packing(
+        packing(.backward).target, from: forwardPass.packing.target, swapsChannels: transposedPass != nil)
 
     private init(_ key: Key) {
         self.key = key
@@ -113,6 +115,20 @@ package final class Convolution {
             } else {
                 lock.withLock { _ in packing(direction)(weights, into: packed) }
             }
+        }
+    }
+
+    /// True if ``repack(_:into:)`` works. Winograd's transforms of the two directions have other values.
+    package var canRepack: Bool { winograd == nil }
+
+    /// Packs weights for the backward pass that are packed for the forward pass already.
+    package func repack(_ forward: UnsafeMutableRawPointer, into packed: UnsafeMutableRawPointer) {
+        precondition(canRepack, "Convolution.repack: the weights of \(key.shape) are transformed")
+        kernel(.packing(.backward, key.shape, key.image, byteCount: 2 * packedLayout(.backward).byteCount), .packing) {
+            memory in
+            memory.pack(memory.weights(packedInto: forward), into: packed)
+        } computed: {
+            lock.withLock { _ in repacking(forward, into: packed) }
         }
     }
 
@@ -313,21 +329,27 @@ extension PrimitiveDescription {
     }
 }
 
-/// Copies OIHW weights into the layout that oneDNN has chosen for a pass.
+/// Copies weights into the layout that oneDNN has chosen for a pass.
 private struct Packing {
     let layout: PackedLayout
+    let target: dnnl_memory_desc_t
     private let primitive: Primitive
-    private let plain: Memory, packed: Memory
+    private let source: Memory, packed: Memory
 
-    init(_ packed: dnnl_memory_desc_t, _ layouts: Layouts) {
-        layout = PackedLayout(packed)
-        primitive = Primitive(PrimitiveDescription(reorderFrom: layouts.plainWeights, to: packed, adding: false))
-        (plain, self.packed) = (Memory(layouts.plainWeights), Memory(packed))
+    /// With `swapsChannels`, the inputs of `target` are the outputs of `source`.
+    init(_ target: dnnl_memory_desc_t, from source: dnnl_memory_desc_t, swapsChannels: Bool = false) {
+        (layout, self.target) = (PackedLayout(target), target)
+        var (given, target) = (target, target)
+        if swapsChannels {
+            OneDNN.check(dnnl_memory_desc_permute_axes(&target, &given, [1, 0, 2, 3]), "transposed weights")
+        }
+        primitive = Primitive(PrimitiveDescription(reorderFrom: source, to: target, adding: false))
+        (self.source, packed) = (Memory(source), Memory(target))
     }
 
-    func callAsFunction(_ weights: UnsafePointer<Float>, into target: UnsafeMutableRawPointer) {
+    func callAsFunction(_ weights: UnsafeRawPointer, into target: UnsafeMutableRawPointer) {
         primitive.execute(
-            (DNNL_ARG_FROM, plain, UnsafeMutableRawPointer(mutating: weights)), (DNNL_ARG_TO, packed, target))
+            (DNNL_ARG_FROM, source, UnsafeMutableRawPointer(mutating: weights)), (DNNL_ARG_TO, packed, target))
     }
 }
 
@@ -339,7 +361,7 @@ private struct ForwardPass {
     init(_ description: PrimitiveDescription, _ layouts: Layouts) {
         ThreadPool.applyToCallingThread()
         let packed = description.layout(dnnl_query_weights_md)
-        (primitive, packing) = (Primitive(description), Packing(packed, layouts))
+        (primitive, packing) = (Primitive(description), Packing(packed, from: layouts.plainWeights))
         (image, weights) = (Memory(layouts.image), Memory(packed))
         (bias, result) = (Memory(layouts.bias), Memory(layouts.result))
     }
@@ -370,7 +392,7 @@ private struct DataPass {
                 layouts.endPadding), "convolution backward data")
         let description = PrimitiveDescription(&operation, hint: hint)
         let packed = description.layout(dnnl_query_weights_md)
-        (primitive, packing) = (Primitive(description), Packing(packed, layouts))
+        (primitive, packing) = (Primitive(description), Packing(packed, from: layouts.plainWeights))
         (self.gradient, self.weights, result) = (Memory(gradient), Memory(packed), Memory(image))
     }
 

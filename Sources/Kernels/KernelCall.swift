@@ -127,10 +127,11 @@ extension KernelCall {
     private static let tracing = Mutex(())
     /// The tracing thread; 0 while nothing is traced.
     private static let tracingThread = Atomic<UInt>(0)
-    // Both are read and written by the tracing thread only.
+    // These are read and written by the tracing thread only.
     nonisolated(unsafe) private static var counts: [KernelCall: Int] = [:]
     /// Nil if the calls are only counted.
     nonisolated(unsafe) private static var program: TracedMemory?
+    nonisolated(unsafe) private static var observer: ((KernelCall) -> Void)?
 
     /// True on a thread whose calls are traced instead of made.
     package static var areTraced: Bool {
@@ -143,7 +144,18 @@ extension KernelCall {
 
     fileprivate static func note(_ call: KernelCall, _ traced: (TracedMemory) -> Void) {
         counts[call, default: 0] += 1
+        observer?(call)
         if let program { traced(program) }
+    }
+
+    /// Runs `body`, and tells `observe` each call when it is traced.
+    ///
+    /// Traps: outside of a trace.
+    package static func observing(_ observe: @escaping (KernelCall) -> Void, _ body: () throws -> Void) rethrows {
+        precondition(areTraced, "KernelCall.observing: nothing is traced")
+        observer = observe
+        defer { observer = nil }
+        try body()
     }
 
     /// Runs `body` while this thread's kernels compute nothing, and returns how often each was called.

@@ -94,22 +94,33 @@ package enum OptimizerStep {
 
     /// The sum of squares. It adds fixed pieces in double precision, so it depends only on the values.
     package static func sumOfSquares(_ x: UnsafePointer<Float>, count: Int) -> Double {
-        let grain = 65_536
-        let pieces = (count + grain - 1) / grain
-        return withUnsafeTemporaryAllocation(of: Double.self, capacity: pieces) { partial in
-            partial.initialize(repeating: 0)
-            pass(.sumOfSquares, arrays: 1, count: count) {
-                ThreadPool.forEach(pieces) { piece in
+        sumsOfSquares(x, in: pieces(of: 0..<count)).reduce(0, +)
+    }
+
+    /// The pieces of a tensor whose squares are summed by one thread each.
+    package static func pieces(of tensor: Range<Int>) -> [Range<Int>] {
+        let length = 65_536
+        return stride(from: tensor.lowerBound, to: tensor.upperBound, by: length).map {
+            $0..<min($0 + length, tensor.upperBound)
+        }
+    }
+
+    /// The sum of squares of each piece.
+    package static func sumsOfSquares(_ x: UnsafePointer<Float>, in pieces: [Range<Int>]) -> [Double] {
+        withUnsafeTemporaryAllocation(of: Double.self, capacity: pieces.count) { sums in
+            sums.initialize(repeating: 0)
+            pass(.sumOfSquares, arrays: 1, count: pieces.reduce(0) { $0 + $1.count }) {
+                ThreadPool.forEach(pieces.count) { index in
                     var total = SIMD16<Double>.zero
-                    let start = piece * grain
-                    Chunk.forEach(min(count - start, grain)) { offset, lanes in
-                        let value = SIMD16<Double>(Chunk.load(x + start + offset, lanes))
+                    let piece = pieces[index]
+                    Chunk.forEach(piece.count) { offset, lanes in
+                        let value = SIMD16<Double>(Chunk.load(x + piece.lowerBound + offset, lanes))
                         total += value * value
                     }
-                    partial[piece] = total.sum()
+                    sums[index] = total.sum()
                 }
             }
-            return partial.reduce(0, +)
+            return Array(sums.prefix(pieces.count))
         }
     }
 }

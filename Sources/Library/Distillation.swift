@@ -144,7 +144,8 @@ public final class Distillation {
     /// The student as it is now: a copy of the moving average of its weights.
     public var student: Student {
         Student(
-            network, sigmas: step.sampler.sigmas, (studentOptimizer.average ?? studentOptimizer.weights).copied())
+            network, sigmas: step.sampler.sigmas, (studentOptimizer.average?.whole ?? studentOptimizer.weights).copied()
+        )
     }
 }
 

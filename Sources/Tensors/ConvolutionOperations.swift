@@ -1,17 +1,22 @@
 package import DMDKernels
 
 /// The packed forms of one convolution's weights, one for each layout and direction, remade when the weights change.
-///
-/// Forms that are not kept are remade for each call. This takes more time, but only the memory of one layer.
 package final class PackedWeights {
+    /// The forms that stay from call to call. Others are remade for each, which takes time, but only the memory of one layer.
+    package enum Keeping: Sendable {
+        case all, nothing
+        /// That of the forward pass. The backward pass makes its own from it, if it can.
+        case forward
+    }
+
     private struct Entry {
         var version: Int
         let storage: Storage
     }
     private var forms: [PackedLayout: Entry] = [:]
-    private let keepsForms: Bool
+    private let keeping: Keeping
 
-    package init(keepsForms: Bool = true) { self.keepsForms = keepsForms }
+    package init(keeping: Keeping = .all) { self.keeping = keeping }
 
     /// Gives the memory of all forms back.
     package func removeAll() { forms.removeAll(keepingCapacity: true) }
@@ -25,9 +30,17 @@ package final class PackedWeights {
         let known = KernelCall.tracedMemory == nil ? forms[layout] : nil
         if let known, known.version == version { return known.storage }
         let storage = known?.storage ?? StoragePool.take((layout.byteCount + 3) / 4)
+        if keeping == .forward, direction == .backward, plan.canRepack, KernelCall.tracedMemory == nil,
+            let forward = forms[plan.packedLayout(.forward)], forward.version == version
+        {
+            plan.repack(forward.storage.pointer, into: storage.pointer)
+            return storage
+        }
         let ordered = order.applied(to: weight.values())
         withExtendedLifetime(ordered) { plan.pack(ordered.pointer, direction, into: storage.pointer) }
-        if keepsForms, KernelCall.tracedMemory == nil { forms[layout] = Entry(version: version, storage: storage) }
+        if keeping != .nothing, KernelCall.tracedMemory == nil {
+            forms[layout] = Entry(version: version, storage: storage)
+        }
         return storage
     }
 }

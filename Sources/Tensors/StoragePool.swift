@@ -37,6 +37,15 @@ package final class Storage: @unchecked Sendable {
         (pointer, capacity, pool, isMapped) = (memory.assumingMemoryBound(to: Float.self), count, nil, true)
     }
 
+    /// Zeros outside the pool, for long vectors that only one stage needs. The system provides their pages on first use, and
+    /// gets them back with the last tensor on them.
+    package convenience init(unpooled count: Int) {
+        let capacity = max(count, 1)
+        let memory = mmap(nil, capacity * 4, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)
+        guard let memory, memory != MAP_FAILED else { preconditionFailure("Storage: no memory for \(count) floats") }
+        self.init(mapped: memory.assumingMemoryBound(to: Float.self), capacity: capacity)
+    }
+
     deinit {
         pool?.recycle(pointer, capacity: capacity)
         if isMapped { munmap(pointer, capacity * MemoryLayout<Float>.size) }

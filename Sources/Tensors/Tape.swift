@@ -64,9 +64,24 @@ package struct Variable {
 /// An operation with no tracked input records nothing. A step holds what its backward pass needs and lets go of it as
 /// soon as it has run. Threading: one thread.
 package final class Tape {
-    private var steps: [() -> Void] = []
+    /// Each step, and `reach` when it was recorded.
+    private var steps: [(run: () -> Void, reach: Int)] = []
+    /// The end of the last weight that has been used, in its network's flat buffer.
+    private var reach = 0
+    /// Where the part of the gradient begins that the observer knows to be complete.
+    private var completeFrom = Int.max
+    /// That of the tracked weights.
+    var observer: NetworkWeights.Observer?
 
     package init() {}
+
+    /// Notes that a coming step adds to the gradient of a weight that ends at this element.
+    func use(weightEndingAt end: Int) {
+        precondition(end <= completeFrom, "Tape: a weight is used whose gradient counts as complete")
+        reach = max(reach, end)
+    }
+
+    private func append(_ step: @escaping () -> Void) { steps.append((step, reach)) }
 
     /// An input whose gradient is wanted.
     package func input(_ value: Tensor) -> Variable { Variable(value, slot: GradientSlot(self)) }
@@ -82,7 +97,7 @@ package final class Tape {
     func record(_ value: Tensor, _ backward: @escaping (Tensor) -> Void) -> Variable {
         let slot = GradientSlot(self)
         // A result that nothing used has no gradient, and nothing flows on from it.
-        steps.append {
+        append {
             if let gradient = slot.take() { backward(gradient) }
         }
         return Variable(value, slot: slot)
@@ -91,7 +106,7 @@ package final class Tape {
     /// Records several results of one step. `backward` receives their gradients, nil where nothing used a result.
     func record(_ values: [Tensor], _ backward: @escaping ([Tensor?]) -> Void) -> [Variable] {
         let slots = values.map { _ in GradientSlot(self) }
-        steps.append {
+        append {
             let gradients = slots.map { $0.take() }
             if gradients.contains(where: { $0 != nil }) { backward(gradients) }
         }
@@ -100,15 +115,22 @@ package final class Tape {
 
     /// Runs the steps backwards from `seeds`: results and the derivative of the loss by each of them.
     ///
+    /// `isLast` promises that no later pass adds to the weights' gradient. Their observer then learns how much of it is complete.
+    ///
     /// Traps: if a seed is a constant or has another shape than its result.
-    package func backward(_ seeds: [(Variable, Tensor)]) {
+    package func backward(_ seeds: [(Variable, Tensor)], isLast: Bool = false) {
         for (variable, gradient) in seeds {
             guard let slot = variable.slot else { preconditionFailure("Tape.backward: the seed is a constant") }
             precondition(
                 variable.shape == gradient.shape, "Tape.backward: gradient \(gradient.shape) of \(variable.shape)")
             slot.add(gradient)
         }
-        while let step = steps.popLast() { step() }
+        while let step = steps.popLast() {
+            step.run()
+            if isLast { completeFrom = steps.last?.reach ?? 0 }
+            observer?(isLast ? completeFrom : nil)
+        }
+        (reach, completeFrom) = (0, .max)
     }
 }
 
@@ -143,8 +165,9 @@ package func recomputed(
     _ inputs: [Variable], on tape: Tape?, results body: @escaping (_ inputs: [Variable], _ tape: Tape?) -> [Variable]
 ) -> [Variable] {
     guard let tape = tape ?? inputs.lazy.compactMap({ $0.slot?.tape }).first else { return body(inputs, nil) }
-    return tape.record(body(inputs.map(\.detached), nil).map(\.value)) { gradients in
+    return tape.record(body(inputs.map(\.detached), nil).map(\.value)) { [observer = tape.observer] gradients in
         let again = Tape()
+        again.observer = observer
         let copies = inputs.map { $0.slot == nil ? $0 : again.input($0.value) }
         again.backward(
             zip(body(copies, again), gradients).compactMap { result, gradient in

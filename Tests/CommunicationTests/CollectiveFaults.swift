@@ -47,7 +47,7 @@ private func exchangedCorrectly(_ communicator: some Communicator) throws -> Boo
 
     var sending: [Transfer] = []
     var receiving: [Transfer] = []
-    defer { for transfer in sending + receiving { transfer.values.deallocate() } }
+    defer { for transfer in sending + receiving { transfer.bytes.deallocate() } }
     for peer in 0..<size where peer != rank {
         for part in 0..<2 {
             let outgoing = UnsafeMutableBufferPointer<Float>.allocate(capacity: length(rank, peer, part))
@@ -60,7 +60,7 @@ private func exchangedCorrectly(_ communicator: some Communicator) throws -> Boo
     }
     try communicator.exchange(sending: sending, receiving: receiving)
     return receiving.enumerated().allSatisfy { number, transfer in
-        transfer.values.allSatisfy { $0 == content(transfer.peer, rank, number % 2) }
+        transfer.bytes.bindMemory(to: Float.self).allSatisfy { $0 == content(transfer.peer, rank, number % 2) }
     }
 }
 

@@ -16,8 +16,8 @@ struct GradientReductionTests {
                     step: $0, microbatches: 0..<microbatchCount, elementCount: layout.elementCount + 1)
             }
             let sums = try InProcessCommunicator.run(rankCount: rankCount) { communicator in
-                let reduction = ReductionMode.stable.makeReduction(
-                    of: layout, metricCount: 1, microbatchCount: microbatchCount, communicator: communicator)
+                let reduction = MicrobatchGradients.reduction(
+                    .stable, of: layout, microbatchCount: microbatchCount, CommunicatorLink(communicator))
                 return try (0..<3).map { try MicrobatchGradients.reduce(step: $0, with: reduction) }
             }
             for (rank, sum) in sums.enumerated() {
@@ -31,9 +31,9 @@ struct GradientReductionTests {
     func threads(mode: ReductionMode) async {
         await #expect(processExitsWith: .success) { [mode = mode as ReductionMode] in
             // Several pieces of the thread pool, the last one not full.
-            let reduction = mode.makeReduction(
-                of: MicrobatchGradients.layout([50_001]), metricCount: 1, microbatchCount: 4,
-                communicator: SelfCommunicator())
+            let reduction = MicrobatchGradients.reduction(
+                mode, of: MicrobatchGradients.layout([50_001]), microbatchCount: 4, CommunicatorLink(SelfCommunicator())
+            )
             let one = try MicrobatchGradients.reduce(step: 0, with: reduction)
             for threads in 2...3 {
                 ThreadPool.configure(threadCount: threads)
@@ -56,8 +56,8 @@ struct GradientReductionTests {
     func fast(rankCount: Int) throws {
         let expected = MicrobatchGradients.naiveSum(step: 0, microbatches: 0..<8, elementCount: 113)
         let sums = try InProcessCommunicator.run(rankCount: rankCount) { communicator in
-            let reduction = ReductionMode.fast.makeReduction(
-                of: MicrobatchGradients.layout([100]), metricCount: 1, microbatchCount: 8, communicator: communicator)
+            let reduction = MicrobatchGradients.reduction(
+                .fast, of: MicrobatchGradients.layout([100]), microbatchCount: 8, CommunicatorLink(communicator))
             return try MicrobatchGradients.reduce(step: 0, with: reduction)
         }
         #expect(sums.allSatisfy { $0 == sums[0] })
@@ -66,54 +66,117 @@ struct GradientReductionTests {
         for (value, reference) in zip(sums[0], expected) { #expect(abs(value - reference) <= tolerance) }
     }
 
-    @Test("A single rank gets its own buffer back, and the same one every step")
-    func noCopy() throws {
-        let reduction = Self.alone(microbatchCount: 4)
-        var first: UnsafeMutablePointer<Float>?
-        for step in 0..<3 {
-            for microbatch in reduction.ownedMicrobatches {
-                reduction.add(microbatch) { gradient in
-                    if microbatch == 0 && step == 0 { first = gradient.pointer }
-                    gradient.buffer[0] = 1
-                    return []
+    /// Runs of one tensor make several buckets.
+    private static let even = MicrobatchGradients.layout([Int](repeating: 32, count: 24))
+
+    private static func shared(
+        _ layout: ParameterLayout, _ precision: ElementType = .float32, on link: any Link
+    ) -> (optimizer: NetworkOptimizer, reduction: GradientReduction) {
+        var owner = Owner(rank: link.rank, of: link.machines.rankCount)
+        owner.runLength = 32
+        let optimizer = NetworkOptimizer(
+            NetworkWeights(layout, precision: precision), AdamWConfiguration(), keepsAverage: false, owner: owner)
+        let network = SummedNetwork(optimizer, rankCount: owner.rankCount, metricCount: 1)
+        return (optimizer, GradientReduction(.stable, of: [network], microbatchCount: 16, link: link))
+    }
+
+    @Test(
+        "Each owner gets the bits of the naive tree, however ranks are spread and whenever buckets leave",
+        arguments: ["aaaa", "aabb", "abcd", "abb", "aaabc", "abab", "aabbbcdd"], [false, true])
+    func machines(names: String, isEarly: Bool) throws {
+        let layout = MicrobatchGradients.layout([100, 3, 200, 30, 7, 64, 64, 20, 90])
+        let expected = MicrobatchGradients.naiveSum(
+            step: 0, microbatches: 0..<16, elementCount: layout.elementCount + 1)
+        let found = try InProcessCommunicator.run(rankCount: names.count) { communicator in
+            let (optimizer, reduction) = Self.shared(
+                layout, on: CommunicatorLink(communicator, Machines(names: Array(names))))
+            #expect(optimizer.ownership.buckets.count > 1)
+            let sum = try MicrobatchGradients.reduce(step: 0, with: reduction, isEarly: isEarly)
+            let own = Array(optimizer.ownership.runs(of: communicator.rank).joined()) + [layout.elementCount]
+            return own.allSatisfy { sum[$0] == expected[$0] }
+        }
+        #expect(!found.contains(false))
+    }
+
+    /// Counts what real ranks send to other machines.
+    private final class CountingLink: Link {
+        private let link: CommunicatorLink
+        private(set) var sentByteCount = 0
+
+        init(_ link: CommunicatorLink) { self.link = link }
+
+        var rank: Int { link.rank }
+        var machines: Machines { link.machines }
+        var clock: any LinkClock { link.clock }
+        var isBusy: Bool { link.isBusy }
+        func wait() throws(CommunicationError) { try link.wait() }
+        func begin(_ operation: LinkOperation) { link.begin(counted(operation)) }
+        func perform(_ operation: LinkOperation) throws(CommunicationError) { try link.perform(counted(operation)) }
+
+        private func counted(_ operation: LinkOperation) -> LinkOperation {
+            guard case .exchange(let sending, _) = operation else { return operation }
+            for transfer in sending where !machines.neighbours(of: rank).contains(transfer.peer) {
+                sentByteCount += transfer.bytes.count
+            }
+            return operation
+        }
+    }
+
+    @Test(
+        "A machine sends its gradient once and its weights to each other machine, with any number of ranks on it",
+        arguments: [1, 2], [ElementType.float32, .bfloat16])
+    func bytes(ranksPerMachine: Int, precision: ElementType) throws {
+        var layout = ParameterLayout()
+        for index in 0..<24 { _ = layout.add("\(index)", [4, 8], .zeros) }
+        @Sendable func update(_ layout: ParameterLayout, on link: any Link) throws {
+            let (optimizer, reduction) = Self.shared(layout, precision, on: link)
+            _ = try MicrobatchGradients.reduce(step: 0, with: reduction)
+            reduction.gather(ParameterValues(optimizer.weights.values), of: 0, rounding: optimizer.rounding)
+            try reduction.agenda.finish()
+        }
+        let ranks = 4 * ranksPerMachine
+        let sent = try InProcessCommunicator.run(rankCount: ranks) { [layout] communicator in
+            let link = CountingLink(
+                CommunicatorLink(communicator, Machines(rankCount: ranks, ranksPerMachine: ranksPerMachine)))
+            try update(layout, on: link)
+            return link.sentByteCount
+        }
+        // A machine owns 192 of 768 elements, in 6 tensors, and has 4 microbatches. Squares and metrics have 8 bytes.
+        let ofMachine = 4 * (768 - 192) + 3 * 192 * precision.byteCount + 3 * 8 * (6 + 4)
+        #expect(sent == [Int](repeating: ofMachine / ranksPerMachine, count: ranks))
+
+        // The simulated link counts the same. Without latency, and at one byte a second, so is the time.
+        let connection = Interconnect(
+            ranksPerNode: ranksPerMachine, linkBytesPerSecond: 1, latencySeconds: 0, memoryBytesPerSecond: .infinity)
+        let simulated = SimulatedLink(rank: 1, of: ranks, connection, clock: VirtualClock())
+        try update(layout, on: simulated)
+        #expect(simulated.sentByteCount == sent[1])
+        #expect(simulated.clock.seconds == Double(ofMachine))
+    }
+
+    @Test("Buckets that leave during the backward pass take none of the rank's time")
+    func early() throws {
+        func lostSeconds(isEarly: Bool) throws -> Double {
+            let (clock, connection) = (
+                VirtualClock(),
+                Interconnect(ranksPerNode: 1, linkBytesPerSecond: 1, latencySeconds: 0, memoryBytesPerSecond: .infinity)
+            )
+            let reduction = Self.shared(Self.even, on: SimulatedLink(rank: 0, of: 2, connection, clock: clock))
+                .reduction
+            try reduction.sum(0) { _, gradient in
+                for element in (0..<gradient.count).reversed() {
+                    clock.seconds += 4
+                    if isEarly { reduction.gradientIsComplete(of: 0, from: element) }
+                    reduction.agenda.advance()
                 }
+                return [0]
+            } then: { _ in
             }
-            let total = try reduction.finish().gradient.onHost
-            #expect(total.pointer == first)
-            #expect(total.elements[..<2] == [4, 0])
+            try reduction.agenda.finish()
+            return reduction.agenda.seconds
         }
-    }
-
-    private static func alone(microbatchCount: Int) -> any GradientReduction {
-        ReductionMode.stable.makeReduction(
-            of: MicrobatchGradients.layout([32]), microbatchCount: microbatchCount, communicator: SelfCommunicator())
-    }
-
-    @Test("A microbatch whose computation failed can be computed again")
-    func failedLeaf() throws {
-        struct Interruption: Error {}
-        let reduction = Self.alone(microbatchCount: 2)
-        func add(_ microbatch: Int, _ value: Float) {
-            reduction.add(microbatch) { gradient in
-                gradient.buffer[0] += value
-                return []
-            }
-        }
-        add(0, 1)
-        #expect(throws: Interruption.self) {
-            try reduction.add(1) { gradient in
-                gradient.buffer[0] = 99
-                throw Interruption()
-            }
-        }
-        add(1, 2)
-        #expect(try reduction.finish().gradient.onHost.elements[0] == 3)
-    }
-
-    @Test("A microbatch in the wrong order traps")
-    func outOfTurn() async {
-        await #expect(processExitsWith: .failure) {
-            Self.alone(microbatchCount: 2).add(1) { _ in [] }
-        }
+        // Of 12 buckets, each sends 128 bytes. Only the last cannot hide. Then 12 squares and 8 metrics follow.
+        #expect(try lostSeconds(isEarly: false) == 12 * 128 + 8 * 20)
+        #expect(try lostSeconds(isEarly: true) == 128 + 8 * 20)
     }
 }

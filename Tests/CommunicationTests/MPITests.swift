@@ -32,7 +32,7 @@ struct MPITests {
     }
 }
 
-/// What one rank does. It is one test because MPI starts once in a process and stays on one thread.
+/// What one rank does. It is one test because MPI starts once in a process.
 struct MPIRankTests {
     static let rankCountVariable = "DMD2_TEST_MPI_RANKS"
     static let expectedRankCount = ProcessInfo.processInfo.environment[rankCountVariable].flatMap(Int.init)
@@ -40,7 +40,7 @@ struct MPIRankTests {
     @Test(
         "An MPI rank works", .enabled(if: expectedRankCount != nil, "the test of MPI jobs starts it under mpirun"))
     func rank() throws {
-        // Five elements a message: every larger buffer travels in several pieces.
+        // Five elements or bytes a message: every larger buffer travels in several pieces.
         let communicator = try MPICommunicator(pieceCount: 5)
         #expect(MPICommunicator.isLaunched)
         #expect(communicator.size == Self.expectedRankCount)
@@ -48,9 +48,10 @@ struct MPIRankTests {
         for layout in [[3], [200, 5, 100, 28]].map(MicrobatchGradients.layout) {
             let expected = MicrobatchGradients.naiveSum(
                 step: 0, microbatches: 0..<8, elementCount: layout.elementCount + 1)
-            let stable = ReductionMode.stable.makeReduction(
-                of: layout, metricCount: 1, microbatchCount: 8, communicator: communicator)
-            #expect(try MicrobatchGradients.reduce(step: 0, with: stable) == expected)
+            // On machines of two ranks, other threads call MPI too.
+            let link = CommunicatorLink(communicator, Machines(rankCount: communicator.size, ranksPerMachine: 2))
+            let stable = MicrobatchGradients.reduction(.stable, of: layout, microbatchCount: 8, link)
+            #expect(try MicrobatchGradients.reduce(step: 0, with: stable, isEarly: true) == expected)
         }
         try communicator.finish()
         print("[rank passed]")

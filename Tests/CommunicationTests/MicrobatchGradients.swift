@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDCoordination
 import DMDTensors
 
 /// Made-up gradients whose sum depends on the order of its additions.
@@ -32,17 +33,31 @@ enum MicrobatchGradients {
         return layout
     }
 
-    /// One step of a worker's life: adds every owned microbatch, with one metric, and returns the total.
-    static func reduce(step: Int, with reduction: any GradientReduction) throws -> [Float] {
-        for microbatch in reduction.ownedMicrobatches {
-            reduction.add(microbatch) { gradient in
-                for element in 0..<gradient.count {
-                    gradient.buffer[element] += value(step: step, microbatch: microbatch, element: element)
-                }
-                return [value(step: step, microbatch: microbatch, element: gradient.count)]
+    /// A reduction of one network with one metric, of which every rank gets the whole sum.
+    static func reduction(
+        _ mode: ReductionMode, of layout: ParameterLayout, microbatchCount: Int, _ link: any Link
+    ) -> GradientReduction {
+        GradientReduction(
+            mode, of: [SummedNetwork(layout, rankCount: link.machines.rankCount, metricCount: 1)],
+            microbatchCount: microbatchCount, link: link)
+    }
+
+    /// One step of a worker's life: adds every own microbatch, with one metric, and returns the total. With `isEarly`, the
+    /// gradient is announced from its end on, as in a backward pass, and the link works in the background.
+    static func reduce(step: Int, with reduction: GradientReduction, isEarly: Bool = false) throws -> [Float] {
+        var total: [Float] = []
+        try reduction.sum(0) { microbatch, gradient in
+            for element in (0..<gradient.count).reversed() {
+                gradient.buffer[element] += value(step: step, microbatch: microbatch, element: element)
+                guard isEarly else { continue }
+                reduction.gradientIsComplete(of: 0, from: element)
+                reduction.agenda.advance()
             }
+            return [value(step: step, microbatch: microbatch, element: gradient.count)]
+        } then: {
+            total = $0.gradient.onHost.elements + $0.metrics
         }
-        let sum = try reduction.finish()
-        return sum.gradient.onHost.elements + sum.metrics
+        try reduction.agenda.finish()
+        return total
     }
 }

@@ -30,20 +30,4 @@ struct MicrobatchTreeTests {
         let tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: 1)
         #expect(tree.partialSumCountMax(of: 0) == microbatchCount.trailingZeroBitCount + 1)
     }
-
-    @Test("The merges use every partial sum once and end in the root", arguments: shapes)
-    func merges(microbatchCount: Int, rankCount: Int) {
-        let tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount)
-        var live = (0..<rankCount).flatMap(tree.subtrees(of:)).map { Optional($0.microbatches) }
-        for merge in tree.merges {
-            guard let left = live[merge.left], let right = live[merge.right] else {
-                Issue.record("\(merge) uses a sum that is gone")
-                return
-            }
-            #expect(left.upperBound == right.lowerBound && left.count == right.count)
-            live[merge.left] = left.lowerBound..<right.upperBound
-            live[merge.right] = nil
-        }
-        #expect(live.compactMap { $0 } == [0..<microbatchCount])
-    }
 }

@@ -76,8 +76,7 @@ struct NetworkDeviceTests {
     private func trained(_ denoiser: Denoiser, on device: NetworkDevice?) -> [(name: String, Tensor)] {
         let weights = NetworkWeights(denoiser.layout, seed: 1)
         weights.device = device
-        let optimizer = NetworkOptimizer(weights, AdamWConfiguration(), keepsAverage: true)
-        let further = MovingAverage(of: weights, decay: 0.5)
+        let optimizer = NetworkOptimizer(weights, AdamWConfiguration(), keepsAverage: true, furtherDecays: [0.5])
         let gradient = ParameterValues(Tensor(uninitialized: weights.values.shape))
         for step in 0..<3 {
             func accumulate(_ gradient: Tensor) {
@@ -94,11 +93,11 @@ struct NetworkDeviceTests {
             }
             weights.arithmetic.accumulate(in: gradient, accumulate)
             _ = optimizer.update(gradient: gradient, scale: 0.5, learningRate: 1e-3, averageKeep: 0.9)
-            further.move(towards: weights)
         }
         return [
-            ("weights", weights.values), ("average", optimizer.average?.values ?? weights.values),
-            ("further average", further.weights.values), ("first moment", optimizer.firstMoment.onHost),
+            ("weights", weights.values), ("average", optimizer.average?.onHost ?? weights.values),
+            ("further average", optimizer.furtherAverages[0].values.onHost),
+            ("first moment", optimizer.firstMoment.onHost),
             ("second moment", optimizer.secondMoment.onHost),
         ]
     }

@@ -1,3 +1,4 @@
+import DMDCommunication
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles

@@ -1,3 +1,4 @@
+import DMDKernels
 import DMDTensors
 import Testing
 
@@ -89,4 +90,51 @@ import Testing
             tape.backward([(tape.input(Tensor(repeating: 0, Shape(2))), Tensor(repeating: 0, Shape(3)))])
         }
     }
+}
+
+@Test(
+    "The last backward pass tells from where on the gradient is final, also with recomputed blocks and a weight used twice"
+)
+private func completeGradient() {
+    var layout = ParameterLayout()
+    let layers = (0..<4).map { LinearLayer(&layout, "\($0)", inputs: 4, outputs: 4) }
+    let (weights, tape) = (NetworkWeights(layout, seed: 1), Tape())
+    let gradient = Tensor(repeating: 0, Shape(layout.elementCount))
+    var announced: [Int: [Float]] = [:]
+    weights.observer = { completeFrom in
+        if let completeFrom, announced[completeFrom] == nil { announced[completeFrom] = gradient.elements }
+    }
+    let bound = BoundWeights.tracked(weights, on: tape, gradient: gradient)
+    let x = [0, 2, 1, 2, 3].reduce(Variable(Tensor([1, 2, 3, 4], Shape(1, 4)))) { x, index in
+        recomputed([x], on: tape) { layers[index]($0[0], bound.recorded(on: $1)) }
+    }
+    tape.backward([(x, Tensor(repeating: 1, x.shape))], isLast: true)
+    // A layer has 16 weights and 4 biases, and takes 32 elements.
+    #expect(announced.keys.sorted() == [0, 20, 84])
+    for (start, values) in announced { #expect(values[start...] == gradient.elements[start...]) }
+}
+
+@Test(
+    "Weights in files keep one packed form, and give the gradient of those that keep two",
+    arguments: [[24, 40, 3, 3], [48, 32, 1, 1], [512, 640, 1, 1], [512, 512, 1, 1]])
+private func oneForm(shape: [Int]) {
+    var layout = ParameterLayout()
+    let layer = ConvolutionLayer(
+        &layout, "layer", inputs: shape[1], outputs: shape[0], kernel: shape[2], padding: shape[2] / 2)
+    let inMemory = NetworkWeights(layout, seed: 1)
+    var reads = 0
+    let inFiles = NetworkWeights(layout, precision: .float32, savesMemory: false) { index in
+        reads += index == 0 ? 1 : 0
+        return inMemory[index]
+    }
+    let image = RandomStream(seed: 1, purpose: .teacherNoise).normal(Shape(1, 4, 4, shape[1]), step: 0, firstSample: 0)
+    let gradients = [inMemory, inFiles, inFiles].map { weights in
+        let tape = Tape()
+        let x = tape.input(image)
+        let y = layer(x, .frozen(weights))
+        tape.backward([(y, y.value)])
+        return x.slot?.gradient?.elements
+    }
+    #expect(gradients[0] != nil && gradients[1] == gradients[0] && gradients[2] == gradients[0])
+    #expect(reads == 1)
 }

@@ -4,6 +4,7 @@ import DMDKernels
 import DMDLibrary
 import DMDModels
 import DMDRuns
+package import DMDTensors
 package import DMDTraining
 
 /// A run of all stages that takes a second: few steps, two images a microbatch.
@@ -59,8 +60,8 @@ package struct TinyRun {
         TrainingImages(try configuration.kind.open(), seed: seed)
     }
 
-    package func teacherStage() throws -> TeacherStage {
-        TeacherStage(configuration.teacher, denoiser: denoiser, images: try images(), seed: seed)
+    package func teacherStage(owner: Owner? = nil) throws -> TeacherStage {
+        TeacherStage(configuration.teacher, denoiser: denoiser, images: try images(), seed: seed, owner: owner)
     }
 
     package func classifierStage() throws -> ClassifierStage {
@@ -69,9 +70,9 @@ package struct TinyRun {
             configuration.classifier, classifier: classifier, images: try images(), movesImages: true, seed: seed)
     }
 
-    package func distillationStage() throws -> DistillationStage {
+    package func distillationStage(owner: Owner? = nil) throws -> DistillationStage {
         DistillationStage(
-            configuration.distil, denoiser: denoiser, trained: try teacherStage().average, classes: 10,
-            images: try images(), seed: seed)
+            configuration.distil, denoiser: denoiser, trained: NetworkWeights(denoiser.layout, seed: seed),
+            precision: configuration.precision, classes: 10, images: try images(), seed: seed, owner: owner)
     }
 }

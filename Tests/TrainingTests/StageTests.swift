@@ -1,3 +1,4 @@
+import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDTensors
@@ -166,16 +167,13 @@ private func expectSteadyPool(_ stage: some TrainingStage, _ kinds: [StepKind]) 
 @Test("The critic moves its share of the way to the student after each of the student's updates")
 private func criticPull() throws {
     func weights(pull: Double) throws -> (student: [Float], critic: [Float]) {
-        let run = TinyRun()
-        var settings = run.configuration.distil
-        settings.criticPull = pull
-        let networks = DistillationStage(
-            settings, denoiser: run.denoiser, trained: try run.teacherStage().average, classes: 10,
-            images: try run.images(), seed: 1
-        ).networks
-        let gradient = Tensor(repeating: 1, networks[0].optimizer.weights.values.shape)
-        _ = networks[0].update(by: ParameterValues(gradient), scale: 1, learningRate: 0.1)
-        return (networks[0].optimizer.weights.values.elements, networks[1].optimizer.weights.values.elements)
+        let stage = try TinyRun {
+            ($0.distil.criticPull, $0.distil.studentLearningRate, $0.distil.criticLearningRate) = (pull, 0.1, 0)
+        }.distillationStage()
+        _ = try StageSteps(stage, .stable, SelfCommunicator()).take(0, .criticAndStudent)
+        return (
+            stage.networks[0].optimizer.weights.values.elements, stage.networks[1].optimizer.weights.values.elements
+        )
     }
     let (still, pulled) = (try weights(pull: 0), try weights(pull: 0.25))
     let count = still.student.count

@@ -81,6 +81,7 @@ package struct CriticNetwork: Sendable {
         precondition(teacher.layout == denoiser.layout, "CriticNetwork: the teacher is another network")
         if let adapters { return NetworkWeights(adapting: teacher, by: adapters, layout, seed: seed) }
         let weights = NetworkWeights(layout, precision: precision, seed: seed)
+        weights.savesMemory = teacher.savesMemory
         weights.update { teacher.copy(into: $0) }
         return weights
     }

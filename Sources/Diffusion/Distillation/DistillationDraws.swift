@@ -22,11 +22,13 @@ package enum StudentDraw {
     case rollout([Tensor])
     /// The real images of the draws, with this unit noise at the call's level.
     case noisedImages(call: Int, noise: Tensor)
+    /// What one of the others has led to, if it was computed beforehand.
+    case computed(call: Int, input: Tensor)
 
     package var call: Int {
         switch self {
         case .rollout(let noises): noises.count - 1
-        case .noisedImages(let call, _): call
+        case .noisedImages(let call, _), .computed(let call, _): call
         }
     }
 
@@ -35,6 +37,7 @@ package enum StudentDraw {
         switch self {
         case .rollout(let noises): noises
         case .noisedImages(_, let noise): [noise]
+        case .computed: []
         }
     }
 }
@@ -126,7 +129,7 @@ package struct DistillationDraws {
     /// The microbatches of a step share out the calls, so that each update serves all of them. A later call costs more,
     /// because the earlier ones run before it. So the order alternates between the ends, 0, 3, 1, 2, and a rank with
     /// two neighbouring microbatches has an average amount of work.
-    private static func call(of calls: Int, microbatch: Int, start: Int) -> Int {
+    package static func call(of calls: Int, microbatch: Int, start: Int) -> Int {
         let place = (start + microbatch) % calls
         return place.isMultiple(of: 2) ? place / 2 : calls - 1 - place / 2
     }

@@ -190,11 +190,12 @@ package struct DistillationStep: Sendable {
             sampler.input(ofCall: draws.student.call, student, condition: draws.condition) { noises[$0] }
         case .noisedImages(let call, let noise):
             sampler.noised(draws.realImages, toCall: call, noise: noise)
+        case .computed(_, let input): input
         }
     }
 
     /// Adds the gradient of L_denoising + w L_D by the critic's weights, head included, to `gradient`. Losses without
-    /// draws are left out.
+    /// draws are left out. This completes the gradient: nothing may be added to it afterwards.
     package func criticGradient(
         _ draws: DistillationDraws, images: Tensor, _ networks: Networks, gradient: Tensor
     ) -> CriticResult {
@@ -208,7 +209,7 @@ package struct DistillationStep: Sendable {
                 weights)
             let loss = weightedSquaredError(
                 denoised.value, images, weights: criticLossWeights(sigma: sigma, denoiser.preconditioning))
-            tape.backward([(denoised, loss.gradient)])
+            tape.backward([(denoised, loss.gradient)], isLast: draws.fakeGAN == nil)
             return loss.loss
         }
         guard let real = draws.realGAN, let fake = draws.fakeGAN else {
@@ -223,7 +224,7 @@ package struct DistillationStep: Sendable {
             let logits = critic.logits(
                 noisy, sigma: sigma, condition: condition, call: draws.student.call, weights)
             let loss = adversarialLoss(logits.value, target, weight: criticGANWeight)
-            tape.backward([(logits, loss.gradient)])
+            tape.backward([(logits, loss.gradient)], isLast: target == .generated)
             return (loss.loss, mean(logits.value))
         }
         let onReal = judge(draws.realImages, draws.realCondition, real, .real)

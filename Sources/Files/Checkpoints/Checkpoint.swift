@@ -49,8 +49,8 @@ extension Manifest {
     /// Describes a written state. `shares` are the tensors that each rank has written, and `files` its file, in rank order.
     ///
     /// Traps if two tensors share a name.
-    package init(
-        stage: String, step: Int, launchNumber: Int, shares: [[TensorView]], files: [FileFingerprint],
+    package init<Elements>(
+        stage: String, step: Int, launchNumber: Int, shares: [[NamedTensor<Elements>]], files: [FileFingerprint],
         metadata: [String: String], isOnNodes: Bool = false
     ) {
         let names = files.indices.map { CheckpointStore.shardName(rank: $0, of: files.count) }
@@ -129,7 +129,7 @@ package final class CheckpointReader: Sendable {
 
 extension Checkpoint {
     /// Throws `mismatch` unless `destinations` are exactly the tensors of the checkpoint, with the same shapes.
-    package func checkFits(_ destinations: [TensorDestination]) throws(CheckpointError) {
+    package func checkFits<Elements>(_ destinations: [NamedTensor<Elements>]) throws(CheckpointError) {
         let stored = manifest.tensors
         let missing = destinations.filter { stored[$0.name]?.shape != $0.shape }.map { "\($0.name) \($0.shape)" }
         let unexpected = Set(stored.keys).subtracting(destinations.map(\.name)).sorted()

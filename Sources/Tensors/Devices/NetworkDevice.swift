@@ -273,7 +273,7 @@ extension NetworkDevice: ParameterArithmetic {
         Self.orEndProcess { () throws(DeviceError) in
             // The gaps between the tensors are zero.
             let sum = try run([vector.onDevice(device)]) { [($0[0] * $0[0]).reduce(.add, over: [0])] }[0]
-            return try sum.floats().map(Double.init)
+            return try sum.floats().map(Double.init) + ranges.dropFirst().map { _ in 0 }
         }
     }
 

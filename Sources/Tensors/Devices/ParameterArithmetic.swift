@@ -12,8 +12,7 @@ package protocol ParameterArithmetic {
     /// Adds `other` to `sum`. Afterwards `other` is as after ``ParameterValues/forget()``.
     func add(_ other: ParameterValues, to sum: ParameterValues)
 
-    /// The sums of squares of a network's tensors, which lie in `ranges`. The host returns one for each tensor, so that ranks
-    /// could share the work. A device holds the whole vector, and returns a single sum.
+    /// The sum of squares of each range. A device holds the whole vector: it returns the total for the first, and zeros.
     func sumsOfSquares(of vector: ParameterValues, in ranges: [Range<Int>]) -> [Double]
 
     /// Takes a step of AdamW in these ranges, and moves the average if there is one: see ``OptimizerStep``.
@@ -52,8 +51,7 @@ package struct HostArithmetic: ParameterArithmetic {
     }
 
     package func sumsOfSquares(of vector: ParameterValues, in ranges: [Range<Int>]) -> [Double] {
-        let start = vector.onHost.pointer
-        return ranges.map { OptimizerStep.sumOfSquares(start + $0.lowerBound, count: $0.count) }
+        OptimizerStep.sumsOfSquares(vector.onHost.pointer, in: ranges)
     }
 
     package func adamW(

@@ -28,6 +28,13 @@ package final class ParameterValues {
         return buffer
     }
 
+    /// A view of some of the numbers in the host's memory. For all of them it is this object, wherever they are.
+    package subscript(range: Range<Int>) -> ParameterValues {
+        if range == 0..<count { return self }
+        return ParameterValues(
+            Tensor(onHost.storage, offset: buffer.offset + range.lowerBound, shape: Shape(range.count)))
+    }
+
     /// Somebody has written to the host's memory.
     package func hasChangedOnHost() {
         precondition(isHostCurrent, "ParameterValues: the host has written over newer numbers of the device")

@@ -15,54 +15,102 @@ package struct AdamWConfiguration: Sendable, Equatable {
     package init() {}
 }
 
-/// Updates the weights of a network. It holds the moments, the moving average, and the number of updates done.
+/// Updates the weights of a network. It holds the moments, the moving averages, and the number of updates done.
+///
+/// Ranks may share it. Then each holds and updates only what it owns, and must get the other weights from their owners.
 package final class NetworkOptimizer {
     package let weights: NetworkWeights
     private let configuration: AdamWConfiguration
-    /// The tensors of the layout in the flat buffers, and the ranges that change.
-    private let tensorRanges, trainedRanges: [Range<Int>]
-    package let firstMoment: ParameterValues
-    package let secondMoment: ParameterValues
+    package let ownership: Ownership
+    /// This rank's runs, and the ranges that change.
+    private let runs, trainedRanges: [Range<Int>]
+    /// Nil if `weights` are exact.
+    package let rounding: WeightRounding?
+    /// `weights` as a vector, and the exact weights. Without rounding they are the same.
+    package let computed: OwnedValues, master: OwnedValues
+    package let firstMoment: OwnedValues, secondMoment: OwnedValues
     /// The moving average of the weights, which is the network to use in the end; nil if none is kept.
-    package let average: NetworkWeights?
+    package let average: OwnedValues?
+    /// More averages, and the share of each that is kept at an update.
+    package let furtherAverages: [(decay: Double, values: OwnedValues)]
     /// The updates done so far.
     package var updateCount = 0
 
-    package init(_ weights: NetworkWeights, _ configuration: AdamWConfiguration, keepsAverage: Bool) {
-        self.weights = weights
-        self.configuration = configuration
-        tensorRanges = weights.layout.entries.map { $0.offset..<$0.offset + $0.count }
-        trainedRanges = weights.layout.trainedRanges
-        firstMoment = ParameterValues(Tensor(repeating: 0, weights.values.shape))
-        secondMoment = ParameterValues(Tensor(repeating: 0, weights.values.shape))
-        average = keepsAverage ? weights.copied() : nil
+    /// Averages start at the weights. Without an `owner`, it holds everything.
+    ///
+    /// Traps: if a network on a device has an owner.
+    package init(
+        _ weights: NetworkWeights, _ configuration: AdamWConfiguration, keepsAverage: Bool,
+        furtherDecays: [Double] = [], owner: Owner? = nil
+    ) {
+        precondition(owner == nil || weights.device == nil, "NetworkOptimizer: a device holds whole vectors")
+        (self.weights, self.configuration) = (weights, configuration)
+        let ownership = Ownership(
+            weights.layout, rankCount: owner?.rankCount ?? 1, runLength: owner?.runLength ?? Ownership.usualRunLength)
+        let runs = ownership.runs(of: owner?.rank ?? 0)
+        func zeros() -> OwnedValues { OwnedValues(like: weights, runs: ownership.rankCount > 1 ? runs : nil) }
+        func copy() -> OwnedValues {
+            let copy = zeros()
+            copy.copy(from: weights.parameters)
+            return copy
+        }
+        (self.ownership, self.runs, trainedRanges) = (ownership, runs, weights.layout.trainedRanges)
+        // Adapters are small.
+        let rounds = owner?.roundsWeights == true && weights.precision == .bfloat16 && weights.adapted == nil
+        rounding = rounds ? WeightRounding(weights.layout) : nil
+        computed = OwnedValues(weights)
+        master = rounds ? zeros() : computed
+        (firstMoment, secondMoment, average) = (zeros(), zeros(), keepsAverage ? copy() : nil)
+        furtherAverages = furtherDecays.map { ($0, copy()) }
+        takeOverWeights()
     }
 
-    /// Clips the gradient by its norm, takes one AdamW step and moves the average. Only trained weights change. Returns
+    /// True if other ranks hold parts of it.
+    package var isShared: Bool { ownership.rankCount > 1 }
+
+    /// Goes on from the exact weights that somebody has written to `weights`.
+    package func takeOverWeights() {
+        guard let rounding else { return }
+        master.copy(from: weights.parameters)
+        rounding.round(0..<weights.layout.elementCount, of: computed, into: computed)
+        computed.hasChangedOnHost()
+    }
+
+    /// Clips the gradient by its norm, takes one AdamW step and moves the averages. Only trained weights change. Returns
     /// the norm before clipping.
     ///
     /// `gradient` is the sum over microbatches, flat in the weights' layout. `scale` turns the sum into the mean.
-    /// `averageKeep` is the share of the moving average that is kept.
+    /// `averageKeep` is the share of the moving average that is kept. A shared optimiser reads only its own runs of the
+    /// gradient, and needs the `sumOfSquares` of all.
     ///
     /// Formula of the clipping: g * min(1, max norm / (|g| + 1e-6)), as in PyTorch.
     package func update(
-        gradient: ParameterValues, scale: Float, learningRate: Float, averageKeep: Float
+        gradient: ParameterValues, sumOfSquares: Double? = nil, scale: Float, learningRate: Float, averageKeep: Float
     ) -> Float {
+        precondition(sumOfSquares != nil || !isShared, "NetworkOptimizer.update: a part has no norm")
         let arithmetic = weights.arithmetic
-        // The order is that of the layout, so it does not depend on the number of ranks.
-        let squares = arithmetic.sumsOfSquares(of: gradient, in: tensorRanges).reduce(0, +)
+        let squares =
+            sumOfSquares
+            ?? ownership.total(ofPieces: [arithmetic.sumsOfSquares(of: gradient, in: ownership.pieces(of: 0))])
         let norm = Float(squares.squareRoot()) * abs(scale)
         let clip = min(1, configuration.maxGradientNorm / (norm + 1e-6))
         updateCount += 1
-        arithmetic.adamW(
-            weights.parameters, gradient: gradient, firstMoment: firstMoment, secondMoment: secondMoment,
-            average: average?.parameters, averageKeep: averageKeep, in: trainedRanges,
-            OptimizerStep.AdamW(
-                learningRate: learningRate, beta1: configuration.beta1, beta2: configuration.beta2,
-                epsilon: configuration.epsilon, weightDecay: configuration.weightDecay, gradientScale: scale * clip,
-                update: updateCount))
-        weights.removePackedForms()
-        average?.removePackedForms()
+        let step = OptimizerStep.AdamW(
+            learningRate: learningRate, beta1: configuration.beta1, beta2: configuration.beta2,
+            epsilon: configuration.epsilon, weightDecay: configuration.weightDecay, gradientScale: scale * clip,
+            update: updateCount)
+        for run in runs {
+            let trained = trainedRanges.filter(run.overlaps).map { $0.clamped(to: run) }
+            arithmetic.adamW(
+                master[run], gradient: gradient[run], firstMoment: firstMoment[run], secondMoment: secondMoment[run],
+                average: average?[run], averageKeep: averageKeep,
+                in: trained.map { $0.lowerBound - run.lowerBound..<$0.upperBound - run.lowerBound }, step)
+            for (decay, values) in furtherAverages {
+                arithmetic.move(values[run], towards: master[run], keep: Float(decay))
+            }
+            rounding?.round(run, of: master, into: computed)
+        }
+        for values in [computed, master, average] + furtherAverages.map(\.values) { values?.whole?.removePackedForms() }
         return norm
     }
 
@@ -102,23 +150,5 @@ package struct LearningRateSchedule: Sendable, Equatable {
             factor = min(factor, Float(left) / Float(decayUpdates))
         }
         return peak * factor
-    }
-}
-
-/// A moving average of a network's weights, beside the one that its optimiser keeps.
-package final class MovingAverage {
-    /// The share of it that is kept at an update.
-    package let decay: Double
-    /// The average; it starts at the weights.
-    package let weights: NetworkWeights
-
-    package init(of network: NetworkWeights, decay: Double) {
-        (self.decay, weights) = (decay, network.copied())
-    }
-
-    /// Counts one update of the network: a = decay a + (1 - decay) w.
-    package func move(towards network: NetworkWeights) {
-        network.arithmetic.move(weights.parameters, towards: network.parameters, keep: Float(decay))
-        weights.removePackedForms()
     }
 }

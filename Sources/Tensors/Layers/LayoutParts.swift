@@ -1,7 +1,6 @@
-/// One cut through the state of a network, for all that ranks share: the sums of gradients and the files of a checkpoint. Every
-/// rank holds the whole state, and updates all of it.
+/// The cut through the state of a network that gives each rank a file of a checkpoint.
 extension ParameterLayout {
-    /// What one rank looks after: a run of whole tensors.
+    /// What one rank saves: a run of whole tensors.
     package struct Part: Sendable, Equatable {
         /// The tensors, by their indices in the layout.
         package let tensors: Range<Int>
@@ -22,16 +21,5 @@ extension ParameterLayout {
             while tensor < entries.count, start(tensor + 1) - end <= end - start(tensor) { tensor += 1 }
             return Part(tensors: first..<tensor, elements: start(first)..<start(tensor))
         }
-    }
-
-    /// The run of a gradient that each rank sums: its part. If that of one rank is more than twice as large as an equal one,
-    /// all get equal runs, which cut tensors. Otherwise all would wait for this rank, and its memory would fill up. No sum
-    /// depends on who computes it.
-    package func summedRuns(rankCount: Int) -> [Range<Int>] {
-        let runs = parts(rankCount: rankCount).map(\.elements)
-        // Runs begin at cache lines, as tensors do.
-        let equal = ((elementCount + rankCount - 1) / rankCount + 15) / 16 * 16
-        if runs.allSatisfy({ $0.count <= 2 * equal }) { return runs }
-        return (0..<rankCount).map { min($0 * equal, elementCount)..<min(($0 + 1) * equal, elementCount) }
     }
 }

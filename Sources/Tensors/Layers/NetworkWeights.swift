@@ -5,7 +5,12 @@ package import DMDKernels
 ///
 /// Frozen weights of large networks stay in their files instead. Then there is no buffer.
 package final class NetworkWeights {
+    /// Is called between two layers of a pass, so that the computing thread can do other work. If `completeFrom` is not nil,
+    /// the gradient will not change any more from this element on.
+    package typealias Observer = (_ completeFrom: Int?) -> Void
+
     package let layout: ParameterLayout
+    package var observer: Observer?
     /// The flat buffer, `[layout.elementCount]`; empty if the weights are in files.
     package var values: Tensor { parameters.onHost }
     /// The same on the host or on a device.
@@ -21,7 +26,11 @@ package final class NetworkWeights {
     /// Weights of files that are never trained, such as a table of positions. No layer packs them, so they stay once read.
     private var constants: [Int: Tensor] = [:]
     private var version = 0
-    private var packed: [PackedWeights]
+    private lazy var packed = layout.entries.map { _ in
+        PackedWeights(keeping: savesMemory ? .nothing : areInFiles ? .forward : .all)
+    }
+    /// True if each computation packs the weights again, and keeps nothing. Set it before the first one.
+    package var savesMemory = false
     /// Where networks compute with these weights; nil for our own kernels.
     package var device = NetworkDevice.ofProcess
     /// What the device has compiled for these weights.
@@ -49,7 +58,6 @@ package final class NetworkWeights {
         (self.layout, self.precision, self.adapted) = (layout, precision, adapted)
         parameters = ParameterValues(values)
         read = nil
-        packed = layout.entries.map { _ in PackedWeights() }
     }
 
     /// Frozen weights that `read` takes from files, by their index in the layout. The first computation reads each
@@ -61,7 +69,7 @@ package final class NetworkWeights {
     ) {
         (self.layout, self.precision, self.read, adapted) = (layout, precision, read, nil)
         parameters = ParameterValues(Tensor(uninitialized: Shape(0)))
-        packed = layout.entries.map { _ in PackedWeights(keepsForms: !savesMemory) }
+        self.savesMemory = savesMemory
     }
 
     /// Adapters of a frozen network at their starting values. `layout` begins with that of the adapters; further layers
@@ -102,11 +110,16 @@ package final class NetworkWeights {
 
     /// A copy of the weights in memory. It computes in `precision` or, if that is nil, like the original.
     package func copied(precision: ElementType? = nil) -> NetworkWeights {
-        let copy = NetworkWeights(
-            layout, precision: precision ?? self.precision, values: Tensor(repeating: 0, Shape(layout.elementCount)),
-            adapted: adapted)
+        let copy = replacingValues(by: Tensor(repeating: 0, Shape(layout.elementCount)), precision: precision)
         self.copy(into: copy.values)
         return copy
+    }
+
+    /// The same network with other weights, `[layout.elementCount]`.
+    package func replacingValues(by values: Tensor, precision: ElementType? = nil) -> NetworkWeights {
+        let other = NetworkWeights(layout, precision: precision ?? self.precision, values: values, adapted: adapted)
+        other.savesMemory = savesMemory
+        return other
     }
 
     /// Writes the weights to the beginning of a buffer in the order of the layout.
@@ -131,7 +144,7 @@ package final class NetworkWeights {
             constants[index] = value
             return value
         }
-        return Tensor(values.storage, offset: entry.offset, shape: Shape(entry.shape))
+        return Tensor(values.storage, offset: values.offset + entry.offset, shape: Shape(entry.shape))
     }
 
     /// True for weights that stay in their files.
@@ -161,8 +174,8 @@ package final class NetworkWeights {
         }
     }
 
-    /// Removes all forms that our own kernels have derived from weights that have changed.
-    func removePackedForms() {
+    /// Removes all forms that our own kernels have derived from the weights, which have changed or are about to.
+    package func removePackedForms() {
         version += 1
         for forms in packed { forms.removeAll() }
     }
@@ -186,6 +199,8 @@ package struct BoundWeights {
     private let tracking: (tape: Tape, gradient: Tensor)?
     /// False for layers that are trained whole beside an adapted network, such as a head.
     private var readsAdapted = true
+    /// The tape of the whole pass, also within a block that is computed twice.
+    private var passTape: Tape?
 
     /// Weights through which no gradient is recorded; an input's gradient still flows.
     package static func frozen(_ weights: NetworkWeights) -> BoundWeights {
@@ -199,7 +214,10 @@ package struct BoundWeights {
         precondition(
             gradient.count >= weights.layout.elementCount,
             "BoundWeights: gradient of \(gradient.count) for \(weights.layout.elementCount) weights")
-        return BoundWeights(weights: weights, tracking: (tape, gradient))
+        var bound = BoundWeights(weights: weights, tracking: (tape, gradient))
+        bound.passTape = tape
+        tape.observer = weights.observer
+        return bound
     }
 
     private init(weights: NetworkWeights, tracking: (tape: Tape, gradient: Tensor)?) {
@@ -226,7 +244,7 @@ package struct BoundWeights {
     package func recorded(on tape: Tape?) -> BoundWeights {
         var copy = BoundWeights(
             weights: weights, tracking: tape.flatMap { tape in tracking.map { (tape, $0.gradient) } })
-        copy.readsAdapted = readsAdapted
+        (copy.readsAdapted, copy.passTape) = (readsAdapted, passTape)
         return copy
     }
 
@@ -240,6 +258,7 @@ package struct BoundWeights {
 
     /// The weight at an index. In an adapted network this is the frozen one.
     package subscript(index: Int) -> Variable {
+        weights.observer?(nil)
         if readsAdapted, let (network, _) = weights.adapted { return Variable(network[index]) }
         return ownVariable(index)
     }
@@ -259,10 +278,14 @@ package struct BoundWeights {
     }
 
     private func ownWeight(_ index: Int) -> LayerWeight {
-        tracking == nil ? weights.frozenWeight(index) : weights.weight(index, ownVariable(index))
+        use(index)
+        return tracking == nil ? weights.frozenWeight(index) : weights.weight(index, ownVariable(index))
     }
 
+    private func use(_ index: Int) { passTape?.use(weightEndingAt: weights.layout.entries[index].elements.upperBound) }
+
     private func ownVariable(_ index: Int) -> Variable {
+        use(index)
         let value = weights[index]
         guard let tracking else { return Variable(value) }
         let entry = weights.layout.entries[index]
@@ -297,6 +320,8 @@ package struct ParameterLayout: Sendable, Equatable {
         /// alone.
         package let isTrained: Bool
         package var count: Int { shape.reduce(1, *) }
+        /// Its place in the flat buffer.
+        package var elements: Range<Int> { offset..<offset + count }
     }
 
     package private(set) var entries: [Entry] = []

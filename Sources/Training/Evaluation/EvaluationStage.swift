@@ -29,8 +29,8 @@ package struct GeneratorPair {
     }
 }
 
-/// The stage `evaluate`, in which a ``DataKind`` compares student and teacher. All ranks draw, and rank 0 judges. So the
-/// result does not depend on the number of ranks.
+/// The stage `evaluate`, in which a ``DataKind`` compares student and teacher. The ranks share the drawing and the
+/// tests, and rank 0 reports. The result does not depend on the number of ranks.
 package final class EvaluationStage {
     package let generators: GeneratorPair
     /// What the networks have learnt.
@@ -56,7 +56,7 @@ package final class EvaluationStage {
         (self.control, self.place) = (control, place)
     }
 
-    /// True on rank 0, which judges and calls ``finish(_:histograms:distributions:pictures:)``.
+    /// True on rank 0, which calls ``finish(_:histograms:distributions:pictures:)``.
     package var isLead: Bool { control.lead != nil }
 
     private func begin(tasks: Int) throws {
@@ -107,18 +107,22 @@ package final class EvaluationStage {
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It
     /// measures nothing. Collective.
     func compareDrawings() throws {
-        guard let lead = control.lead, let sheet = try samples.kind.sampleSheet(of: images.source) else { return }
+        guard let sheet = try samples.kind.sampleSheet(of: images.source) else { return }
         try begin(tasks: 1)
         let pictures = try draw(sheet)
         report(task: 0, images: 2 * sheet.rows.count)
+        guard let lead = control.lead else { return }
         try lead.stageFinished(Self.name, step: 1)
         try writeReport(nil, pictures: pictures, histograms: [])
     }
 
-    /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results.
+    /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results. Collective; only
+    /// rank 0 gets them.
     func draw(_ sheet: SampleSheet) throws -> [ReportContents.Grid] {
-        let teacher = try samples.pictures(sheet, batch: configuration.evaluate.batch, generators.teacherImages)
-        let student = try samples.pictures(sheet, batch: configuration.evaluate.batch, generators.studentImages)
+        let batch = configuration.evaluate.batch
+        let teacher = try samples.pictures(sheet, batch: batch, ranks, generators.teacherImages).get()
+        let student = try samples.pictures(sheet, batch: batch, ranks, generators.studentImages).get()
+        guard isLead else { return [] }
         let kind = samples.kind
         let sheets = [
             try samples.write(
@@ -185,6 +189,24 @@ struct SharedWork {
         // Every row is zero on all ranks but one, so the sum is exact.
         try rows.withUnsafeMutableBufferPointer { try communicator.allReduceSum($0) }
         return rows
+    }
+
+    /// A result that one rank has computed.
+    struct Test<Outcome: Codable> {
+        fileprivate let communicator: any Communicator, rank: Int
+        fileprivate let outcome: Outcome?
+
+        /// The result, on all ranks. Collective.
+        func get() throws -> Outcome {
+            let message = try communicator.broadcast(message: Array(JSONEncoder().encode(outcome)), from: rank)
+            return try outcome ?? JSONDecoder().decode(Outcome.self, from: Data(message))
+        }
+    }
+
+    /// Computes a result on the rank whose `turn` it is, while the others go on. So begin all tests before you get one.
+    func test<Outcome>(_ turn: Int, _ compute: () throws -> Outcome) rethrows -> Test<Outcome> {
+        let rank = turn % communicator.size
+        return Test(communicator: communicator, rank: rank, outcome: rank == communicator.rank ? try compute() : nil)
     }
 
     /// Draws an example for each part of `condition`, and returns the `width` numbers by which `describe` describes each.

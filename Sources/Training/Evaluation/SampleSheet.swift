@@ -1,3 +1,5 @@
+import DMDCommunication
+import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
@@ -42,14 +44,36 @@ package struct SampleWriter {
     /// Makes the pictures of a sheet. All sheets of a run start from the same noise, so that people can compare them.
     ///
     /// `batch` is the number of images at a time: with many classes, all at once would need far more memory than training.
-    func pictures(_ sheet: SampleSheet, batch: Int, _ generate: BatchedDrawing.Generator) throws -> Tensor {
-        let denoiser = Denoiser(configuration.network)
-        let images = Tensor(uninitialized: denoiser.shape(sheet.rows.count))
-        BatchedDrawing(denoiser, seed: configuration.run.seed, purpose: .gridNoise, batch: batch)
-            .forEachBatch(of: sheet.condition, generate) { range, made in
-                _ = images.samples(range).buffer.update(fromContentsOf: made.buffer)
-            }
-        return try kind.pictures(of: images)
+    /// Each rank draws and decodes some batches. Collective. Only rank 0 gets pictures, or the reason why a rank could not
+    /// decode its own.
+    func pictures(
+        _ sheet: SampleSheet, batch: Int, _ ranks: SharedWork, _ generate: BatchedDrawing.Generator
+    ) throws -> Result<Tensor, Undecoded> {
+        let (denoiser, communicator) = (Denoiser(configuration.network), ranks.communicator)
+        let drawing = BatchedDrawing(denoiser, seed: configuration.run.seed, purpose: .gridNoise, batch: batch)
+        let (count, batches) = (sheet.rows.count, (sheet.rows.count + batch - 1) / batch)
+        // Rank 0 has the first batch, and so knows the shape of a picture.
+        func start(_ rank: Int) -> Int {
+            min(count, (rank * batches + communicator.size - 1) / communicator.size * batch)
+        }
+        let own = start(communicator.rank)..<start(communicator.rank + 1)
+        let images = stride(from: own.lowerBound, to: own.upperBound, by: batch).flatMap {
+            drawing.images($0..<min($0 + batch, own.upperBound), of: sheet.condition, generate).elements
+        }
+        var (pictures, failure) = (Tensor(images, denoiser.shape(own.count)), "")
+        do { if !own.isEmpty { pictures = try kind.pictures(of: pictures) } } catch { failure = "\(error)" }
+        let bytes = try communicator.gather(withExtendedLifetime(pictures) { Array(UnsafeRawBufferPointer($0.buffer)) })
+        if let reason = try communicator.gather(Array(failure.utf8)).first(where: { !$0.isEmpty }) {
+            return .failure(Undecoded(description: String(decoding: reason, as: UTF8.self)))
+        }
+        let all = bytes.flatMap { $0.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) } }
+        return .success(Tensor(all, Shape([communicator.rank == 0 ? count : 0] + pictures.shape.list.dropFirst())))
+    }
+
+    /// The reason why samples have not become pictures.
+    struct Undecoded: ErrorWithExitStatus, CustomStringConvertible {
+        let description: String
+        var exitStatus: ExitStatus { .badData }
     }
 
     /// Writes `samples/NAME.png`, and returns it with a caption for the report.

@@ -61,8 +61,8 @@ package protocol DataKind: Sendable {
     /// The number of examples that each generator draws for ``evaluate(_:)``, without those for the report. Forecasts need it.
     func evaluatedCount(of examples: any ExampleSource) -> Int
 
-    /// Measures a part of what rank 0 then computes from `count` drawn examples, and returns the seconds of the whole. The
-    /// default is 0, for statistics that are quick.
+    /// Measures a part of the tests of `count` drawn examples, and returns the seconds of the whole on one rank. Up to three ranks
+    /// share them. The default is 0, for statistics that are quick.
     func comparisonSeconds(count: Int) throws -> Double
 
     /// Compares student and teacher. Collective.

@@ -6,7 +6,7 @@ import Foundation
 /// The place of a checkpoint's files. Each rank has its own object. All ranks use the same places in the same order.
 protocol CheckpointPlace: AnyObject {
     /// The tensors that each rank saves, the same on all ranks.
-    var shares: [[TensorView]] { get }
+    var shares: StateShares { get }
     /// The store that publishes the checkpoint.
     var store: CheckpointStore { get }
     /// Writes this rank's part of the checkpoint.
@@ -26,7 +26,7 @@ protocol CheckpointPlace: AnyObject {
 /// The run folder, which all machines see. Every rank writes its share there, so the checkpoint survives the loss of
 /// any machine.
 final class SharedPlace: CheckpointPlace {
-    let shares: [[TensorView]]
+    let shares: StateShares
     let store: CheckpointStore
     let writer: ShardWriter
     let isOnNodes = false
@@ -34,13 +34,15 @@ final class SharedPlace: CheckpointPlace {
     private let rank: Int
     private let byteCount: Int
 
-    /// A place for a stage's state, which all ranks hold, in a store.
+    /// A place for a stage's state in a store.
     init(_ state: StageState, store: CheckpointStore, _ communicator: any Communicator) {
         (rank, self.store) = (communicator.rank, store)
         let size = communicator.size
-        shares = state.shares(rankCount: size)
-        byteCount = shares.map(\.byteCount).reduce(0, +)
-        writer = ShardWriter(shares, owners: [rank]) { owner, share, save throws(CheckpointError) in
+        shares = StateShares(state, rankCount: size)
+        byteCount = (0..<size).map(shares.byteCount).reduce(0, +)
+        writer = ShardWriter(shares, communicator) {
+            [$0]
+        } write: { owner, share, save throws(CheckpointError) in
             try store.writeShard(rank: owner, of: size, share: share, in: save)
         }
     }
@@ -68,21 +70,21 @@ final class NodePlace: CheckpointPlace {
     let shards: NodeShards
     /// The ranks of each machine.
     let groups: NodeGroups
-    let shares: [[TensorView]]
+    let shares: StateShares
     private let communicator: any Communicator
 
-    /// A place for a stage's state, which all ranks hold: manifests in `store`, files in `shards`.
+    /// A place for a stage's state: manifests in `store`, files in `shards`.
     init(
         _ state: StageState, store: CheckpointStore, shards: NodeShards, groups: NodeGroups,
         _ communicator: any Communicator
     ) {
         (self.store, self.shards, self.groups) = (store, shards, groups)
-        (shares, self.communicator) = (state.shares(rankCount: communicator.size), communicator)
+        (shares, self.communicator) = (StateShares(state, rankCount: communicator.size), communicator)
     }
 
     private func makeWriter() -> ShardWriter {
         let (store, shards, size) = (store, shards, communicator.size)
-        return ShardWriter(shares, owners: groups.shares(writtenBy: communicator.rank)) {
+        return ShardWriter(shares, communicator, written: groups.shares(writtenBy:)) {
             owner, share, save throws(CheckpointError) in
             let written = try store.writeShard(rank: owner, of: size, share: share, in: save)
             try shards.flush(save)
@@ -92,7 +94,7 @@ final class NodePlace: CheckpointPlace {
 
     /// The bytes that this machine writes for one checkpoint.
     private lazy var byteCount = groups.sharesOnNode(of: communicator.rank)
-        .map { shares[$0].byteCount }.reduce(0, +)
+        .map(shares.byteCount).reduce(0, +)
 
     func open(step: Int, launchNumber: Int) throws -> CheckpointSave {
         let begun = Result { communicator.rank == 0 ? try beginManifest(step: step, launchNumber: launchNumber) : [] }
@@ -130,9 +132,4 @@ final class NodePlace: CheckpointPlace {
     func removeFiles() throws(CheckpointError) {
         if groups.isLeader(communicator.rank) { try shards.removeAll() }
     }
-}
-
-extension [TensorView] {
-    /// The bytes of all their values.
-    fileprivate var byteCount: Int { map { $0.elements.count * MemoryLayout<Float>.size }.reduce(0, +) }
 }

@@ -22,20 +22,19 @@ final class CheckpointSaver {
     private let stage: String
     private let communicator: any Communicator
     private let control: any ControlLink
-    private let updateState: () -> Void
     private let report: (_ step: Int, _ metrics: [(name: String, value: Double)]) -> Void
     /// The steps that are done.
     private var step = 0
     /// The save whose files are being written: the same on all ranks.
     private var writing: Save?
 
-    /// Creates the saver of a stage. `updateState` brings the saved memory up to date. `report` gets signs of progress, and on rank 0 also the time that a save took.
+    /// Creates the saver of a stage. `report` gets signs of progress, and on rank 0 also the time that a save took.
     init(
-        stage: String, communicator: any Communicator, control: any ControlLink, updateState: @escaping () -> Void,
+        stage: String, communicator: any Communicator, control: any ControlLink,
         report: @escaping (_ step: Int, _ metrics: [(name: String, value: Double)]) -> Void
     ) {
         (self.stage, self.communicator, self.control) = (stage, communicator, control)
-        (self.updateState, self.report) = (updateState, report)
+        self.report = report
     }
 
     /// True while files are being written: the same on all ranks.
@@ -51,8 +50,7 @@ final class CheckpointSaver {
         let begun = ContinuousClock.now
         try finish()
         guard let target = try open(step: step, in: place) else { return false }
-        updateState()
-        place.writer.begin(target)
+        try place.writer.begin(target)
         let stall = (ContinuousClock.now - begun) / .seconds(1)
         writing = Save(place: place, target: target, metadata: metadata, stallSeconds: stall)
         return true
@@ -165,7 +163,7 @@ final class CheckpointSaver {
             try save.place.store.describe(
                 Manifest(
                     stage: stage, step: save.target.step, launchNumber: save.target.launchNumber,
-                    shares: save.place.shares, files: written.files, metadata: save.metadata,
+                    shares: save.place.shares.tensors, files: written.files, metadata: save.metadata,
                     isOnNodes: save.place.isOnNodes))
         } catch {
             save.place.abandon(save.target)

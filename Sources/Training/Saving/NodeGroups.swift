@@ -1,8 +1,7 @@
 /// The machine of each rank, and the ranks that write second copies.
 ///
-/// A rank's share of a checkpoint is stored on its own machine and on the next one, so any one machine may be lost. All
-/// ranks hold the same state. So a rank on the next machine writes the copy from its own memory, and nothing crosses
-/// the network.
+/// A rank's share of a checkpoint is stored on its own machine and on the next one, so any one machine may be lost. The
+/// copy takes the weights from the memory of its own machine, so equal hashes show that both machines agree.
 struct NodeGroups: Equatable, Sendable {
     /// The machine of each rank.
     let nodes: [String]

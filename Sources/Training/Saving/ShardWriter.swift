@@ -1,9 +1,11 @@
+import DMDCommunication
 import DMDFiles
 import DMDRuns
+import DMDTensors
 import Foundation
 
-/// One rank's part in a save. It first copies the state into memory that it allocated before. Then training may change
-/// the state, while one thread writes the copy and another hashes it.
+/// One rank's part in a save. It first collects its share of the state in memory that it allocated before. Then training may
+/// change the state, while one thread writes the copy and another hashes it.
 final class ShardWriter {
     /// The outcome of this rank's part.
     enum Outcome: Codable {
@@ -17,27 +19,58 @@ final class ShardWriter {
         @Sendable (_ owner: Int, _ share: [TensorView], _ save: CheckpointSave) throws(CheckpointError)
         -> (FileFingerprint, WritingSeconds)
 
-    /// The ranks whose shares this rank writes.
-    private let owners: [Int]
+    private let shares: StateShares
+    /// For each rank, the ranks whose shares it writes.
+    private let writers: [[Int]]
+    private let communicator: any Communicator
     private let write: Write
     private let copies: [ShardCopy]
-    private let sources: [[TensorView]]
     private let outcome = WaitableLock<Outcome?>(nil)
 
-    /// Allocates memory for the `owners`' shares. `shares` are those of all ranks. The tensors must stay at their addresses.
-    init(_ shares: [[TensorView]], owners: [Int], write: @escaping Write) {
-        (self.owners, self.write) = (owners, write)
-        sources = owners.map { shares[$0] }
-        copies = sources.map(ShardCopy.init)
+    /// Allocates memory for the shares that this rank writes. `written` names those of each rank.
+    init(_ shares: StateShares, _ communicator: any Communicator, written: (Int) -> [Int], write: @escaping Write) {
+        (self.shares, self.communicator, self.write) = (shares, communicator, write)
+        writers = (0..<communicator.size).map(written)
+        copies = writers[communicator.rank].map { ShardCopy(of: $0, shares) }
     }
 
-    /// Copies the state and begins to write it. Traps if the write before has not been finished.
-    func begin(_ save: CheckpointSave) {
+    /// Fills the copies. What every rank holds comes from this one's memory, and the rest from its owners.
+    private func collect() throws {
+        let rank = communicator.rank
+        var (sending, receiving) = ([Transfer](), [Transfer]())
+        for (index, vector) in shares.vectors.enumerated() {
+            for (writer, written) in writers.enumerated() {
+                for (copy, share) in written.enumerated() {
+                    let part = shares.parts[index][share].elements
+                    let holders =
+                        vector.values.whole == nil ? vector.optimizer.ownership.owners(of: part) : [(writer, part)]
+                    for (holder, elements) in holders {
+                        if writer != rank {
+                            if holder == rank {
+                                sending.append(Transfer(peer: writer, values: vector.memory(elements)))
+                            }
+                            continue
+                        }
+                        let target = copies[copy].memory(elements, of: index)
+                        if holder == rank {
+                            _ = target.update(fromContentsOf: vector.memory(elements))
+                        } else {
+                            receiving.append(Transfer(peer: holder, values: target))
+                        }
+                    }
+                }
+            }
+        }
+        try communicator.exchange(sending: sending, receiving: receiving)
+    }
+
+    /// Copies the state and begins to write it. Collective. Traps if the write before has not been finished.
+    func begin(_ save: CheckpointSave) throws {
         precondition(!isWriting, "shard writer: a second save begins before the first is finished")
-        for (copy, source) in zip(copies, sources) { copy.update(from: source) }
+        try collect()
         isWriting = true
         outcome.withLock { $0 = nil }
-        let (owners, copies, write, outcome) = (owners, copies, write, outcome)
+        let (owners, copies, write, outcome) = (writers[communicator.rank], copies, write, outcome)
         Thread.detachNewThread {
             let result = Result { () throws(CheckpointError) in
                 var files: [Int: FileFingerprint] = [:]
@@ -79,36 +112,31 @@ final class ShardWriter {
 /// `@unchecked Sendable`: between `ShardWriter.begin` and the end of its thread only that thread touches the floats,
 /// and before and after only the thread that trains.
 private final class ShardCopy: @unchecked Sendable {
-    let tensors: [TensorView]
-    private let memory: UnsafeMutableBufferPointer<Float>
+    private(set) var tensors: [TensorView] = []
+    /// For each vector, the first element of the share, and the values from there on.
+    private let parts: [(start: Int, values: UnsafeMutableBufferPointer<Float>)]
 
-    /// Allocates memory for tensors of these names and shapes. It touches every page, so that later copies cause no
-    /// page faults.
-    init(_ source: [TensorView]) {
-        memory = .allocate(capacity: source.map(\.elements.count).reduce(0, +))
-        memory.initialize(repeating: 0)
-        var offset = 0
-        var tensors: [TensorView] = []
-        for tensor in source {
-            let part = memory[offset..<offset + tensor.elements.count]
-            tensors.append(
-                TensorView(
-                    name: tensor.name, shape: tensor.shape,
-                    elements: UnsafeBufferPointer(UnsafeMutableBufferPointer(rebasing: part))))
-            offset += part.count
+    /// It touches every page, so that later copies cause no page faults.
+    init(of share: Int, _ shares: StateShares) {
+        parts = shares.parts.map { parts in
+            let values = UnsafeMutableBufferPointer<Float>.allocate(capacity: parts[share].elements.count)
+            values.initialize(repeating: 0)
+            return (parts[share].elements.lowerBound, values)
         }
-        self.tensors = tensors
+        tensors = shares.vectors.enumerated().flatMap { index, vector in
+            vector.tensors(shares.parts[index][share].tensors).map {
+                TensorView(
+                    name: $0.name, shape: $0.shape, elements: UnsafeBufferPointer(memory($0.elements, of: index)))
+            }
+        }
     }
 
-    deinit { memory.deallocate() }
+    deinit { for part in parts { part.values.deallocate() } }
 
-    /// Overwrites the copy.
-    func update(from source: [TensorView]) {
-        var rest = memory[...]
-        for tensor in source {
-            _ = UnsafeMutableBufferPointer(rebasing: rest).update(fromContentsOf: tensor.elements)
-            rest = rest.dropFirst(tensor.elements.count)
-        }
+    /// The place of some elements of a vector.
+    func memory(_ elements: Range<Int>, of vector: Int) -> UnsafeMutableBufferPointer<Float> {
+        let (start, values) = parts[vector]
+        return UnsafeMutableBufferPointer(rebasing: values[elements.lowerBound - start..<elements.upperBound - start])
     }
 }
 
@@ -123,7 +151,7 @@ struct WrittenShards {
     enum Failure: Error, CustomStringConvertible, Equatable {
         /// A rank could not write.
         case notWritten(rank: Int, reason: String)
-        /// Two ranks that should hold the same state do not: memory or a processor has failed.
+        /// Two ranks that should hold the same values do not: memory or a processor has failed.
         case copyDiffers(rank: Int, of: Int)
 
         var description: String {

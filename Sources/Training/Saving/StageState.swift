@@ -26,41 +26,26 @@ struct StageState {
         case moment2 = "moment2."
     }
 
-    private struct Piece {
-        let name: String
-        let shape: [Int]
-        let buffer: UnsafeMutableBufferPointer<Float>
-    }
+    /// One of the flat vectors that outlive a step.
+    struct Vector {
+        /// The beginning of its tensors' names.
+        let prefix: String
+        let optimizer: NetworkOptimizer
+        let values: OwnedValues
 
-    private func pieces(of network: TrainedNetwork, _ tensors: Range<Int>) -> [Piece] {
-        network.vectors.flatMap { prefix, flat in
-            network.optimizer.weights.layout.entries[tensors].map { entry in
-                Piece(
-                    name: "\(network.name).\(prefix)\(entry.name)", shape: entry.shape,
-                    buffer: UnsafeMutableBufferPointer(
-                        rebasing: flat.buffer[entry.offset..<entry.offset + entry.count]))
-            }
+        var layout: ParameterLayout { optimizer.weights.layout }
+
+        /// Some of its tensors, each with its place in the layout.
+        func tensors(_ indices: Range<Int>) -> [NamedTensor<Range<Int>>] {
+            layout.entries[indices].map { NamedTensor(name: prefix + $0.name, shape: $0.shape, elements: $0.elements) }
         }
+
+        /// The memory of some elements that this rank holds.
+        func memory(_ elements: Range<Int>) -> UnsafeMutableBufferPointer<Float> { values[elements].onHost.buffer }
     }
 
-    /// The tensors that a checkpoint overwrites.
-    private var destinations: [TensorDestination] {
-        networks.flatMap { pieces(of: $0, $0.optimizer.weights.layout.entries.indices) }
-            .map { TensorDestination(name: $0.name, shape: $0.shape, elements: $0.buffer) }
-    }
-
-    /// The tensors that each rank saves, the same on all ranks: its part of each network's weights, averages and moments.
-    func shares(rankCount: Int) -> [[TensorView]] {
-        var shares = [[TensorView]](repeating: [], count: rankCount)
-        for network in networks {
-            for (rank, part) in network.optimizer.weights.layout.parts(rankCount: rankCount).enumerated() {
-                shares[rank] += pieces(of: network, part.tensors).map {
-                    TensorView(name: $0.name, shape: $0.shape, elements: UnsafeBufferPointer($0.buffer))
-                }
-            }
-        }
-        return shares
-    }
+    /// What is saved.
+    var vectors: [Vector] { networks.flatMap { $0.vectors(weights: $0.optimizer.master) } }
 
     /// The tensors of one set of a network's weights in a checkpoint: their names there and in the network, in
     /// alphabetical order.
@@ -86,37 +71,77 @@ struct StageState {
     private static let furtherAveragePrefix = "average-"
     fileprivate static func prefix(furtherDecay decay: Double) -> String { furtherAveragePrefix + "\(decay)." }
 
-    /// Brings the memory of ``shares(rankCount:)`` up to date if a device has changed the state.
-    func copyToHost() { for network in networks { _ = network.vectors } }
-
     /// The updates of each network, for the manifest.
     var metadata: [String: String] {
         Dictionary(uniqueKeysWithValues: networks.map { ("updates.\($0.name)", String($0.optimizer.updateCount)) })
     }
 
-    /// Replaces the state by that of a checkpoint. All ranks read their files at the same time, and then broadcast
-    /// them. Collective.
+    /// Replaces the state by that of a checkpoint. All ranks read their files at the same time, and send each tensor to those
+    /// that hold it. Collective.
     ///
     /// Throws: `CheckpointError` if the checkpoint belongs to another network.
     func load(_ found: ReadableCheckpoint, _ communicator: any Communicator) throws {
         let (checkpoint, folder, readers) = found
-        let destinations = destinations
-        try checkpoint.checkFits(destinations)
+        let vectors = networks.flatMap { $0.vectors(weights: $0.optimizer.computed) }
+        let tensors = vectors.flatMap { vector in vector.tensors(vector.layout.entries.indices).map { ($0, vector) } }
+        try checkpoint.checkFits(tensors.map(\.0))
         var files: [String: SafetensorsFile] = [:]
         for (name, reader) in readers where reader == communicator.rank {
             files[name] = try SafetensorsFile(path: folder + "/" + name)
         }
-        let sources = try destinations.map { destination in
-            guard let file = checkpoint.manifest.tensors[destination.name]?.file, let reader = readers[file] else {
-                throw CheckpointError.mismatch(path: folder, reason: "no file has the tensor \(destination.name)")
+        var whole: [(memory: UnsafeMutableBufferPointer<Float>, reader: Int)] = []
+        var shared = [[Delivery]](repeating: [], count: communicator.size)
+        for (tensor, vector) in tensors {
+            guard let name = checkpoint.manifest.tensors[tensor.name]?.file, let reader = readers[name] else {
+                throw CheckpointError.mismatch(path: folder, reason: "no file has the tensor \(tensor.name)")
             }
-            try files[file]?.read(destination)
-            return reader
+            guard vector.values.whole != nil else {
+                shared[reader].append((tensor, vector, files[name]))
+                continue
+            }
+            let memory = vector.memory(tensor.elements)
+            try files[name]?.read(TensorDestination(name: tensor.name, shape: tensor.shape, elements: memory))
+            whole.append((memory, reader))
         }
-        for (destination, reader) in zip(destinations, sources) {
-            try communicator.broadcast(destination.elements, from: reader)
-        }
+        for (memory, reader) in whole { try communicator.broadcast(memory, from: reader) }
+        try deliver(shared, communicator)
+        for vector in vectors { vector.values.hasChangedOnHost() }
         try takeOverUpdates(of: checkpoint)
+    }
+
+    /// A tensor of a shared vector. Only the rank that reads it has the file.
+    private typealias Delivery = (tensor: NamedTensor<Range<Int>>, vector: Vector, file: SafetensorsFile?)
+
+    /// In each round, every rank reads one of its tensors, and sends the pieces to their owners.
+    private func deliver(_ deliveries: [[Delivery]], _ communicator: any Communicator) throws {
+        let rank = communicator.rank
+        let room = Storage(unpooled: deliveries[rank].map(\.tensor.elements.count).max() ?? 0)
+        for round in 0..<(deliveries.map(\.count).max() ?? 0) {
+            var (sending, receiving) = ([Transfer](), [Transfer]())
+            for (reader, own) in deliveries.enumerated() where round < own.count {
+                let (tensor, vector, file) = own[round]
+                let owners = vector.optimizer.ownership.owners(of: tensor.elements)
+                guard let file else {
+                    receiving += owners.filter { $0.rank == rank }.map {
+                        Transfer(peer: reader, values: vector.memory($0.elements))
+                    }
+                    continue
+                }
+                let read = UnsafeMutableBufferPointer(start: room.pointer, count: tensor.elements.count)
+                try file.read(TensorDestination(name: tensor.name, shape: tensor.shape, elements: read))
+                for (owner, elements) in owners {
+                    let piece = UnsafeMutableBufferPointer(
+                        start: room.pointer + (elements.lowerBound - tensor.elements.lowerBound), count: elements.count)
+                    if owner == rank {
+                        _ = vector.memory(elements).update(fromContentsOf: piece)
+                    } else {
+                        sending.append(Transfer(peer: owner, values: piece))
+                    }
+                }
+            }
+            try communicator.exchange(sending: sending, receiving: receiving)
+        }
+        withExtendedLifetime(room) {}
     }
 
     private func takeOverUpdates(of checkpoint: Checkpoint) throws(CheckpointError) {
@@ -126,23 +151,19 @@ struct StageState {
                     path: checkpoint.folder, reason: "it does not say how often \(network.name) was updated")
             }
             network.optimizer.updateCount = updates
-            network.optimizer.firstMoment.hasChangedOnHost()
-            network.optimizer.secondMoment.hasChangedOnHost()
-            network.optimizer.weights.update { _ in }
-            network.optimizer.average?.update { _ in }
-            for average in network.furtherAverages { average.weights.update { _ in } }
+            network.optimizer.takeOverWeights()
         }
     }
 
-    /// SHA-256 over the names and values of all weights and moving averages, lower-case hexadecimal.
-    var weightsHash: String {
+    /// SHA-256 over the names and values of all weights and moving averages, lower-case hexadecimal. Collective.
+    func weightsHash(_ steps: StageSteps) throws -> String {
         var hasher = SHA256Hasher()
-        for network in networks {
-            let averages = network.furtherAverages.map { (Self.prefix(furtherDecay: $0.decay), Optional($0.weights)) }
-            let kept = [("", network.optimizer.weights), ("average.", network.optimizer.average)] + averages
-            for (prefix, weights) in kept {
-                for (name, value) in weights?.named ?? [] {
-                    Array("\(network.name).\(prefix)\(name)".utf8).withUnsafeBytes { hasher.update($0) }
+        for (index, network) in networks.enumerated() {
+            let moments = [network.optimizer.firstMoment, network.optimizer.secondMoment]
+            for vector in network.vectors(weights: network.optimizer.master)
+            where !moments.contains(where: { $0 === vector.values }) {
+                for (name, value) in try steps.whole(vector.values, of: index).named {
+                    Array((vector.prefix + name).utf8).withUnsafeBytes { hasher.update($0) }
                     hasher.update(UnsafeRawBufferPointer(value.buffer))
                 }
             }
@@ -152,23 +173,43 @@ struct StageState {
 }
 
 extension TrainedNetwork {
-    /// All that outlives a step: flat vectors in the layout of the weights. A checkpoint saves their tensors under names that
-    /// begin with these prefixes.
-    fileprivate var vectors: [(prefix: String, values: Tensor)] {
-        var vectors: [(prefix: String, values: Tensor)] = [
-            (StageState.Part.weights.rawValue, optimizer.weights.values),
-            (StageState.Part.moment1.rawValue, optimizer.firstMoment.onHost),
-            (StageState.Part.moment2.rawValue, optimizer.secondMoment.onHost),
+    /// All that outlives a step.
+    fileprivate func vectors(weights: OwnedValues) -> [StageState.Vector] {
+        let parts: [(StageState.Part, OwnedValues?)] = [
+            (.weights, weights), (.moment1, optimizer.firstMoment), (.moment2, optimizer.secondMoment),
+            (.average, optimizer.average),
         ]
-        if let average = optimizer.average { vectors.append((StageState.Part.average.rawValue, average.values)) }
-        for average in furtherAverages {
-            vectors.append((StageState.prefix(furtherDecay: average.decay), average.weights.values))
-        }
-        return vectors
+        let named =
+            parts.compactMap { part, values in values.map { (part.rawValue, $0) } }
+            + optimizer.furtherAverages.map { (StageState.prefix(furtherDecay: $0.decay), $0.values) }
+        return named.map { StageState.Vector(prefix: "\(name).\($0)", optimizer: optimizer, values: $1) }
     }
 
-    /// How many flat vectors it keeps from step to step: weights, moments and averages.
-    package var vectorCount: Int { vectors.count }
+    /// How many flat vectors it saves: weights, moments and averages.
+    package var vectorCount: Int { vectors(weights: optimizer.master).count }
+}
+
+/// The files of a stage's checkpoint, one for each rank. Each has a run of whole tensors of every vector.
+struct StateShares {
+    let vectors: [StageState.Vector]
+    /// For each vector, the part of each rank.
+    let parts: [[ParameterLayout.Part]]
+    private let rankCount: Int
+
+    init(_ state: StageState, rankCount: Int) {
+        (vectors, self.rankCount) = (state.vectors, rankCount)
+        parts = vectors.map { $0.layout.parts(rankCount: rankCount) }
+    }
+
+    /// The tensors of each file.
+    var tensors: [[NamedTensor<Range<Int>>]] {
+        (0..<rankCount).map { share in zip(vectors, parts).flatMap { $0.tensors($1[share].tensors) } }
+    }
+
+    /// The bytes of the values in a file.
+    func byteCount(of share: Int) -> Int {
+        4 * zip(vectors, parts).flatMap { $0.layout.entries[$1[share].tensors].map(\.count) }.reduce(0, +)
+    }
 }
 
 /// Finds a machine with an intact copy of each file of a checkpoint. Rank 0 decides for all.

@@ -21,7 +21,7 @@ package final class ClassifierStage: TrainingStage {
     /// is wrong for latents, because their border would have no meaning.
     package init(
         _ configuration: ClassifierConfiguration, classifier: ImageClassifier, images: TrainingImages,
-        movesImages: Bool, seed: UInt64
+        movesImages: Bool, seed: UInt64, owner: Owner? = nil
     ) {
         (self.classifier, self.images, self.movesImages, self.seed) = (classifier, images, movesImages, seed)
         goal = .steps(count: configuration.steps)
@@ -30,7 +30,8 @@ package final class ClassifierStage: TrainingStage {
             TrainedNetwork(
                 name: "classifier",
                 optimizer: NetworkOptimizer(
-                    NetworkWeights(classifier.layout, seed: seed), AdamWConfiguration(), keepsAverage: false),
+                    NetworkWeights(classifier.layout, seed: seed), AdamWConfiguration(), keepsAverage: false,
+                    owner: owner),
                 learningRate: configuration.learningRateSchedule,
                 averageKeep: 0, metricNames: ["loss", "accuracy"])
         ]

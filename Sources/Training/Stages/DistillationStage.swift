@@ -43,10 +43,11 @@ package final class DistillationStage: TrainingStage {
     }
 
     private struct Turn {
-        let draws: DistillationDraws
-        var images: Tensor
+        var draws: DistillationDraws
+        /// Nil until the student has drawn them.
+        var images: Tensor?
     }
-    /// What the student's update of this step drew, and its images, by microbatch. The critic's update uses them again.
+    /// What this step has drawn so far, by microbatch. The critic's update uses the images of the student's again.
     private var turns: [Int: Turn] = [:]
 
     /// Student and critic start from `trained`, the weights of the teacher's network. The student learns to match
@@ -55,7 +56,8 @@ package final class DistillationStage: TrainingStage {
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         teacher: FrozenTeacher? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
-        regression: Regression? = nil, evaluated: EvaluationConfiguration.StudentWeights = .average, seed: UInt64
+        regression: Regression? = nil, evaluated: EvaluationConfiguration.StudentWeights = .average, seed: UInt64,
+        owner: Owner? = nil
     ) {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)
         (self.images, self.classes, self.seed) = (images, classes, seed)
@@ -80,18 +82,22 @@ package final class DistillationStage: TrainingStage {
             [.brightness, .dataBrightness, .brightnessSquare, .contrast, .dataContrast]
             + (configuration.matchingWeight > 0 ? [.criticError, .teacherError, .matchingGradient] : [])
             + (configuration.usesGAN ? [.ganGradient] : [])
-        let student = NetworkOptimizer(weights.student, optimizer, keepsAverage: true)
+        var owner = owner
+        // The critic is pulled on every rank, so all need the exact weights of both networks.
+        if configuration.criticPull > 0 { owner?.roundsWeights = false }
+        let student = NetworkOptimizer(
+            weights.student, optimizer, keepsAverage: true, furtherDecays: configuration.emaFurtherDecays, owner: owner)
         networks = [
             TrainedNetwork(
                 name: "student", optimizer: student,
                 learningRate: configuration.studentLearningRateSchedule,
                 averageKeep: Float(configuration.emaDecay),
-                furtherAverages: configuration.emaFurtherDecays.map { MovingAverage(of: student.weights, decay: $0) },
                 follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
                 metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
                     + observed.map(\.rawValue)),
             TrainedNetwork(
-                name: "critic", optimizer: NetworkOptimizer(weights.critic, optimizer, keepsAverage: false),
+                name: "critic",
+                optimizer: NetworkOptimizer(weights.critic, optimizer, keepsAverage: false, owner: owner),
                 learningRate: configuration.criticLearningRateSchedule,
                 // The ratio can change, so the number of critic updates is not known in advance.
                 decayPace: student, averageKeep: 0,
@@ -107,17 +113,16 @@ package final class DistillationStage: TrainingStage {
     /// The result of the run: the set of the student's weights that is evaluated.
     ///
     /// Traps: if no average has that decay.
-    package var result: NetworkWeights {
-        let student = networks[Self.student]
-        switch evaluated {
-        case .average: return student.averagedWeights
-        case .raw: return student.optimizer.weights
-        case .furtherAverage(let decay):
-            guard let average = student.furtherAverages.first(where: { $0.decay == decay }) else {
-                preconditionFailure("DistillationStage: no average of decay \(decay)")
+    package var result: OwnedValues {
+        let student = networks[Self.student].optimizer
+        let weights =
+            switch evaluated {
+            case .average: student.average
+            case .raw: student.master
+            case .furtherAverage(let decay): student.furtherAverages.first { $0.decay == decay }?.values
             }
-            return average.weights
-        }
+        guard let weights else { preconditionFailure("DistillationStage: the student has no \(evaluated)") }
+        return weights
     }
 
     package func updates(of kind: StepKind) -> [Int] {
@@ -127,8 +132,8 @@ package final class DistillationStage: TrainingStage {
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
+        let draws = try turns[microbatch]?.draws ?? draw(step: index, microbatch: microbatch, kind)
         if network == Self.student {
-            let draws = try draw(step: index, microbatch: microbatch, kind)
             let result = step.studentGradient(draws, weights, gradient: gradient)
             turns[microbatch] = Turn(draws: draws, images: result.images)
             var metrics = [
@@ -146,8 +151,8 @@ package final class DistillationStage: TrainingStage {
             for metric in observed { metrics[metric.rawValue] = metric.value(result.observation, real: real) }
             return metrics
         } else {
-            let turn = try turns[microbatch] ?? criticOnlyTurn(step: index, microbatch: microbatch)
-            let result = step.criticGradient(turn.draws, images: turn.images, weights, gradient: gradient)
+            let images = turns[microbatch]?.images ?? step.images(draws, weights)
+            let result = step.criticGradient(draws, images: images, weights, gradient: gradient)
             var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
             metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
             metrics[StudentMetric.realLogit.rawValue] = result.realLogit
@@ -158,16 +163,19 @@ package final class DistillationStage: TrainingStage {
 
     package func endStep() { turns.removeAll(keepingCapacity: true) }
 
-    /// The student, with the weights that are evaluated.
-    package var generator: BatchedDrawing.Generator? { { self.sampler.sample(self.result, condition: $0, noise: $1) } }
+    /// Makes the student's calls that need no gradient.
+    package func workAhead(step index: Int, kind: StepKind, microbatch: Int) throws {
+        var turn = Turn(draws: try draw(step: index, microbatch: microbatch, kind))
+        turn.draws.student = .computed(
+            call: turn.draws.student.call, input: step.studentInput(turn.draws, weights.student))
+        if kind != .criticAndStudent { turn.images = step.images(turn.draws, weights) }
+        turns[microbatch] = turn
+    }
+
+    package var progressSampler: StudentSampler? { sampler }
 
     /// How the student samples.
     package var sampler: StudentSampler { step.sampler }
-
-    private func criticOnlyTurn(step index: Int, microbatch: Int) throws -> Turn {
-        let draws = try draw(step: index, microbatch: microbatch, .criticOnly)
-        return Turn(draws: draws, images: step.images(draws, weights))
-    }
 
     private func draw(step index: Int, microbatch: Int, _ kind: StepKind) throws -> DistillationDraws {
         let (real, condition) = try examples(step: index, microbatch: microbatch)

@@ -20,7 +20,7 @@ package final class TeacherStage: TrainingStage {
 
     package init(
         _ configuration: TeacherConfiguration, denoiser: Denoiser, precision: ElementType = .float32,
-        images: TrainingImages, seed: UInt64
+        images: TrainingImages, seed: UInt64, owner: Owner? = nil
     ) {
         (self.configuration, self.denoiser, self.images, self.seed) = (configuration, denoiser, images, seed)
         goal = .steps(count: configuration.steps)
@@ -33,14 +33,12 @@ package final class TeacherStage: TrainingStage {
             TrainedNetwork(
                 name: "teacher",
                 optimizer: NetworkOptimizer(
-                    NetworkWeights(denoiser.layout, precision: precision, seed: seed), optimizer, keepsAverage: true),
+                    NetworkWeights(denoiser.layout, precision: precision, seed: seed), optimizer, keepsAverage: true,
+                    owner: owner),
                 learningRate: configuration.learningRateSchedule,
                 averageKeep: Float(configuration.emaDecay), metricNames: ["loss"])
         ]
     }
-
-    /// The network that is distilled: the moving average of the weights.
-    package var average: NetworkWeights { networks[0].averagedWeights }
 
     package func updates(of kind: StepKind) -> [Int] { [0] }
 
@@ -61,7 +59,7 @@ package final class TeacherStage: TrainingStage {
             .tracked(networks[0].optimizer.weights, on: tape, gradient: gradient))
         let loss = weightedSquaredError(
             denoised.value, clean, weights: sigma.map(denoiser.preconditioning.lossWeight))
-        tape.backward([(denoised, loss.gradient)])
+        tape.backward([(denoised, loss.gradient)], isLast: true)
         return ["loss": loss.loss]
     }
 

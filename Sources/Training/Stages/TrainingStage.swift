@@ -13,31 +13,26 @@ package struct TrainedNetwork {
     package let decayPace: NetworkOptimizer?
     /// The share of the moving average kept at an update.
     package let averageKeep: Float
-    /// More averages, besides the optimiser's own.
-    package let furtherAverages: [MovingAverage]
     /// Another network that moves a share of the way to this one after each update.
-    private let follower: (weights: NetworkWeights, share: Float)?
+    let follower: (weights: NetworkWeights, share: Float)?
     /// The names of the metrics that each microbatch measures, in the order of their sums.
     package let metricNames: [String]
 
     package init(
         name: String, optimizer: NetworkOptimizer, learningRate: LearningRateSchedule,
-        decayPace: NetworkOptimizer? = nil, averageKeep: Float, furtherAverages: [MovingAverage] = [],
+        decayPace: NetworkOptimizer? = nil, averageKeep: Float,
         follower: (weights: NetworkWeights, share: Float)? = nil, metricNames: [String]
     ) {
         self.follower = follower
         (self.name, self.optimizer, self.metricNames) = (name, optimizer, metricNames)
         (self.learningRate, self.decayPace) = (learningRate, decayPace)
-        (self.averageKeep, self.furtherAverages) = (averageKeep, furtherAverages)
+        self.averageKeep = averageKeep
     }
 
     /// The learning rate of the next update.
     var nextLearningRate: Float {
         learningRate.rate(update: optimizer.updateCount, decayUpdate: (decayPace ?? optimizer).updateCount)
     }
-
-    /// The weights to use in the end. They are the moving average if the stage keeps one.
-    var averagedWeights: NetworkWeights { optimizer.average ?? optimizer.weights }
 
     /// The values of a microbatch's metrics in the order of their names.
     ///
@@ -49,17 +44,6 @@ package struct TrainedNetwork {
             guard let value = metrics[metric] else { preconditionFailure("\(name) has not measured \(metric)") }
             return value
         }
-    }
-
-    /// Takes a step of the optimiser, and moves all averages. Returns the norm of the gradient before clipping.
-    ///
-    /// `gradient` is a sum over microbatches, and `scale` turns it into their mean.
-    package func update(by gradient: ParameterValues, scale: Float, learningRate: Float) -> Float {
-        let norm = optimizer.update(
-            gradient: gradient, scale: scale, learningRate: learningRate, averageKeep: averageKeep)
-        for average in furtherAverages { average.move(towards: optimizer.weights) }
-        if let follower { follower.weights.move(towards: optimizer.weights, share: follower.share) }
-        return norm
     }
 }
 
@@ -79,7 +63,8 @@ package protocol TrainingStage: AnyObject {
     /// What it learns from. Step `n` takes the samples from `n * batch` on.
     var images: TrainingImages { get }
 
-    /// The networks, by index, that a step of this kind updates, in order.
+    /// The networks, by index, that a step of this kind updates, in order. A gradient must not read a network that the step
+    /// has updated before, unless it is that network's follower: the update may still be under way.
     func updates(of kind: StepKind) -> [Int]
 
     /// Computes one microbatch of one update.
@@ -93,8 +78,15 @@ package protocol TrainingStage: AnyObject {
     /// Tells the stage that a step is over, so that it can free what it kept for the step.
     func endStep()
 
-    /// Draws images that show the progress of the stage. Nil if it trains no network that draws.
-    var generator: BatchedDrawing.Generator? { get }
+    /// Begins with a microbatch of the next step, while the last update of this one is under way. It must neither read that
+    /// network nor change any result. By default it does nothing.
+    func workAhead(step: Int, kind: StepKind, microbatch: Int) throws
+
+    /// The weights of its first network to use in the end. By default they are the moving average, if it keeps one.
+    var result: OwnedValues { get }
+
+    /// Draws images with the result, to show the progress of the stage. Nil if it trains no network that draws.
+    var progressSampler: StudentSampler? { get }
 }
 
 extension TrainingStage {
@@ -136,5 +128,9 @@ extension TrainingStage {
 
     package func endStep() {}
 
-    package var generator: BatchedDrawing.Generator? { nil }
+    package func workAhead(step: Int, kind: StepKind, microbatch: Int) {}
+
+    package var result: OwnedValues { networks[0].optimizer.average ?? networks[0].optimizer.master }
+
+    package var progressSampler: StudentSampler? { nil }
 }

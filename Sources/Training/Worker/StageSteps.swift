@@ -1,56 +1,123 @@
 package import DMDCommunication
 package import DMDCoordination
-import DMDKernels
-import DMDTensors
+import DMDRuns
+package import DMDTensors
 
-/// Takes the steps of a stage, on the ranks of a communicator. Keeps the buffers in which gradients are summed.
-package struct StageSteps<Stage: TrainingStage> {
-    private let stage: Stage
-    private let reductions: [any GradientReduction]
+/// Takes the steps of a stage, together with the other ranks. Keeps the buffers in which gradients are summed.
+///
+/// Between machines, an update travels while the rank computes:
+///
+///     computes   | student's gradient | critic's gradient           | next step's images    |
+///     link                            | student: sum, weights |  | critic: sum, weights |
+///
+/// Within one machine, to send is to copy, which takes the same cores. There one follows the other.
+package final class StageSteps {
+    package typealias Metrics = [(name: String, value: Double)]
 
-    package init(_ stage: Stage, _ mode: ReductionMode, _ communicator: any Communicator) {
-        self.stage = stage
-        reductions = stage.networks.map { network in
-            let weights = network.optimizer.weights
-            return mode.makeReduction(
-                of: weights.layout, metricCount: network.metricNames.count, microbatchCount: stage.microbatches,
-                communicator: communicator, weights.arithmetic)
+    private let stage: any TrainingStage
+    package let reduction: GradientReduction
+    private var agenda: Agenda { reduction.agenda }
+    private let overlaps: Bool
+    /// The metrics of each update of this step that is complete.
+    private var completed: [Metrics] = []
+
+    package init(_ stage: any TrainingStage, _ mode: ReductionMode, link: any Link) {
+        let networks = stage.networks.map {
+            SummedNetwork($0.optimizer, rankCount: link.machines.rankCount, metricCount: $0.metricNames.count)
         }
+        self.stage = stage
+        reduction = GradientReduction(mode, of: networks, microbatchCount: stage.microbatches, link: link)
+        // A device computes a pass in one piece.
+        overlaps = link.machines.ranks.count > 1 && stage.networks.allSatisfy { $0.optimizer.weights.device == nil }
+        for (index, network) in stage.networks.enumerated() where overlaps {
+            network.optimizer.weights.observer = { [weak reduction] completeFrom in
+                if let completeFrom { reduction?.gradientIsComplete(of: index, from: completeFrom) }
+                reduction?.agenda.advance()
+            }
+        }
+    }
+
+    /// For ranks on one machine.
+    package convenience init(_ stage: any TrainingStage, _ mode: ReductionMode, _ communicator: any Communicator) {
+        self.init(stage, mode, link: CommunicatorLink(communicator))
     }
 
     /// Takes one step. For each network that it updates, it computes the gradients of this rank's microbatches, sums
-    /// those of all ranks, and changes the weights. Collective. Returns the mean metrics, the same on all ranks.
-    package func take(_ step: Int, _ kind: StepKind) throws -> [(name: String, value: Double)] {
-        var metrics: [(name: String, value: Double)] = []
+    /// those of all ranks, and changes the weights. Collective. Returns the mean metrics, the same on all ranks. Then nothing
+    /// is under way any more.
+    ///
+    /// If the caller names the `next` step's kind, it must take that step next.
+    package func take(_ step: Int, _ kind: StepKind, next: StepKind? = nil) throws -> Metrics {
+        defer { agenda.abandon() }
+        completed = []
+        stage.readAhead(step: step + 1, microbatches: reduction.ownMicrobatches)
+        let updates = stage.updates(of: kind)
+        for index in updates {
+            try update(index, step, kind)
+            if overlaps, stage.networks[index].follower == nil { agenda.advance() } else { try agenda.finish() }
+        }
+        stage.endStep()
+        if let next {
+            try agenda.finish { completed.count >= updates.count - 1 }
+            agenda.advance()
+            for microbatch in reduction.ownMicrobatches where !agenda.isEmpty {
+                try stage.workAhead(step: step + 1, kind: next, microbatch: microbatch)
+            }
+        }
+        try agenda.finish()
+        return Array(completed.joined())
+    }
+
+    /// Computes this rank's gradients of a network, and puts the rest of the update on the agenda.
+    private func update(_ index: Int, _ step: Int, _ kind: StepKind) throws {
+        let network = stage.networks[index]
+        let optimizer = network.optimizer
         // Turns a sum over microbatches into their mean.
         let scale = 1 / Float(stage.microbatches)
-        if let own = reductions.first?.ownedMicrobatches { stage.readAhead(step: step + 1, microbatches: own) }
-        for index in stage.updates(of: kind) {
-            let network = stage.networks[index]
-            let sum = try sum(network: index, step, kind)
+        var metrics = Metrics()
+        try reduction.sum(index) { microbatch, gradient in
+            network.inOrder(
+                try stage.accumulate(network: index, step: step, kind: kind, microbatch: microbatch, gradient: gradient)
+            )
+        } then: { sum in
             let rate = network.nextLearningRate
-            let norm = network.update(by: sum.gradient, scale: scale, learningRate: rate)
-            sum.gradient.forget()
-            for (name, sum) in zip(network.metricNames, sum.metrics) { metrics.append((name, Double(sum * scale))) }
+            let norm = optimizer.update(
+                gradient: sum.gradient, sumOfSquares: sum.sumOfSquares, scale: scale, learningRate: rate,
+                averageKeep: network.averageKeep)
+            metrics = zip(network.metricNames, sum.metrics).map { ($0, Double($1 * scale)) }
             metrics.append(("gradient_norm.\(network.name)", Double(norm)))
             metrics.append(("learning_rate.\(network.name)", Double(rate)))
         }
-        stage.endStep()
-        return metrics
+        // The next network can use their memory.
+        optimizer.weights.removePackedForms()
+        if optimizer.isShared {
+            reduction.gather(ParameterValues(optimizer.weights.values), of: index, rounding: optimizer.rounding)
+        }
+        agenda.append {
+            if let follower = network.follower {
+                follower.weights.move(towards: optimizer.weights, share: follower.share)
+            }
+            self.completed.append(metrics)
+        }
     }
 
-    /// The sum of a network's gradients and metrics over all microbatches.
-    private func sum(network index: Int, _ step: Int, _ kind: StepKind) throws -> GradientSum {
-        let (network, reduction) = (stage.networks[index], reductions[index])
-        for microbatch in reduction.ownedMicrobatches {
-            try reduction.add(microbatch) { gradient in
-                network.inOrder(
-                    try stage.accumulate(
-                        network: index, step: step, kind: kind, microbatch: microbatch, gradient: gradient))
-            }
-        }
-        let timer = OperationProfile.start(.reduction)
-        defer { timer.stop() }
-        return try reduction.finish()
+    /// A whole set of a network's weights, valid until the next step or the next call. Collective.
+    package func whole(_ values: OwnedValues, of network: Int) throws -> NetworkWeights {
+        try values.whole
+            ?? stage.networks[network].optimizer.weights.replacingValues(by: reduction.whole(values, of: network))
+    }
+
+    /// The whole of the stage's result: see ``whole(_:of:)``.
+    package func result() throws -> NetworkWeights { try whole(stage.result, of: 0) }
+}
+
+extension RunConfiguration {
+    /// True if each rank holds and updates only a part of each optimiser. Otherwise all get the whole gradient: an all-reduce
+    /// delivers it anyway, and a device holds whole vectors.
+    package var sharesOptimizers: Bool { launch.reduction == .stable && launch.deviceChoice.isOwnKernels }
+
+    /// What a rank is to its optimisers.
+    package func owner(rank: Int, of rankCount: Int) -> Owner? {
+        sharesOptimizers ? Owner(rank: rank, of: rankCount) : nil
     }
 }

@@ -15,8 +15,8 @@ extension Worker {
     /// The seconds for which a rank looks for the checkpoint that rank 0 has found.
     static let agreementSeconds = 60.0
 
-    /// Loads the newest intact checkpoint, the same one on all ranks. One rank hashes and reads each file and sends it
-    /// to the others. A checkpoint on the disks of the machines is only used if it is newer than those in the run
+    /// Loads the newest intact checkpoint, the same one on all ranks. One rank hashes and reads each file, and sends its
+    /// content to those that hold it. A checkpoint on the disks of the machines is only used if it is newer than those in the run
     /// folder.
     ///
     /// `bindings` say what the state belongs to. A checkpoint that has another value for one of them is refused.
@@ -120,10 +120,7 @@ extension Worker {
 
     /// Returns the object that saves the state of a stage.
     func makeSaver(_ stage: some TrainingStage) -> CheckpointSaver {
-        let state = StageState(networks: stage.networks)
-        return CheckpointSaver(
-            stage: stage.name, communicator: communicator, control: control, updateState: state.copyToHost
-        ) { [control] step, metrics in
+        CheckpointSaver(stage: stage.name, communicator: communicator, control: control) { [control] step, metrics in
             control.report(
                 ProgressReport(
                     stage: stage.name, step: step, totalSteps: stage.plannedSteps, phase: .saving, metrics: metrics))

@@ -14,7 +14,8 @@ package import Logging
 /// One rank of a run: goes through the stages that are not finished yet, from the newest checkpoint of each.
 ///
 /// Rank 0 is granted a window of steps and broadcasts it. For each update of a step, every rank computes its
-/// microbatches. Their gradients are summed along the tree. Then every rank takes the same optimiser step.
+/// microbatches. Their gradients are summed along the tree. Each rank updates the weights that it owns, and
+/// sends them to the others.
 package final class Worker {
     let configuration: RunConfiguration
     let communicator: any Communicator
@@ -56,6 +57,7 @@ package final class Worker {
     }
 
     private var seed: UInt64 { configuration.run.seed }
+    private var owner: Owner? { configuration.owner(rank: communicator.rank, of: communicator.size) }
     private var sharedWork: SharedWork {
         SharedWork(configuration: configuration, communicator: communicator, logger: logger)
     }
@@ -108,15 +110,15 @@ package final class Worker {
             precision: precision, classes: configuration.network.classes,
             images: TrainingImages(practised, seed: distilSeed),
             regression: pairs.map { .init(pairs: $0, distance: imageDistance(judge)) },
-            evaluated: configuration.evaluate.student, seed: distilSeed)
-        let isComplete = try complete(distillation, bindings: ["teacher.sha256": sha256(of: teacher.distilled)]) {
+            evaluated: configuration.evaluate.student, seed: distilSeed, owner: owner)
+        let student = try complete(distillation, bindings: ["teacher.sha256": sha256(of: teacher.distilled)]) {
             judge.map { InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork) }
         }
-        guard isComplete else { return .stopped }
+        guard let student else { return .stopped }
 
         if plan.contains(.evaluate) {
             let generators = GeneratorPair(
-                teacher: teacher.distilled, student: distillation.result, studentSampler: distillation.sampler,
+                teacher: teacher.distilled, student: student, studentSampler: distillation.sampler,
                 teacherSampler: configuration.teacherSampler)
             try kind.evaluate(
                 EvaluationStage(
@@ -137,9 +139,10 @@ package final class Worker {
             try tryTeacher(FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained), images)
         } else {
             let stage = TeacherStage(
-                configuration.teacher, denoiser: denoiser, precision: precision.teacher, images: images, seed: seed)
-            guard try complete(stage) else { return nil }
-            trained = stage.average
+                configuration.teacher, denoiser: denoiser, precision: precision.teacher, images: images, seed: seed,
+                owner: owner)
+            guard let average = try complete(stage) else { return nil }
+            trained = average
         }
         trained = try sharedOnMachine(trained)
         return (trained, FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained))
@@ -153,8 +156,8 @@ package final class Worker {
             configuration.classifier,
             classifier: ImageClassifier(
                 resolution: network.resolution, imageChannels: network.imageChannels, classes: network.classes),
-            images: training, movesImages: configuration.data.autoencoder.isEmpty, seed: seed)
-        return try complete(stage) ? Judge(stage, heldOut: heldOut, configuration) : nil
+            images: training, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
+        return try complete(stage).map { try Judge(stage.classifier, $0, heldOut: heldOut, configuration) }
     }
 
     /// The distance of the regression loss.
@@ -193,30 +196,32 @@ package final class Worker {
         return PrecisionConfiguration()
     }
 
-    /// Brings a stage to its end, from its newest checkpoint. False if the run was stopped on the way.
+    /// Brings a stage to its end, from its newest checkpoint, and returns its result. Nil if the run was stopped on the
+    /// way.
     ///
     /// `bindings` are hashes of the stage's inputs. Checkpoints contain them, and one with other hashes does not fit.
     /// `measuring` is called once the stage has the state that it goes on from.
     private func complete(
         _ stage: some TrainingStage, bindings: [String: String] = [:], measuring: () -> InLoopMeasurement? = { nil }
-    ) throws -> Bool {
+    ) throws -> NetworkWeights? {
         let state = StageState(networks: stage.networks)
         let nodes = try nodePlace(of: stage, state)
         let start = try restore(stage, state, nodes, bindings: bindings)
+        let link = CommunicatorLink(communicator, Machines(names: try fromAllRanks(nodeName)))
+        let steps = StageSteps(stage, configuration.launch.reduction, link: link)
         if !start.isComplete || !stage.isFinished(at: start.step, stopAfter: configuration.run.stopAfter) {
-            if let lead {
-                try lead.beginStage(declaration(of: stage, startStep: start.step))
-                if start.step == 0 { try drawSamples(of: stage, step: 0) }
-            }
-            guard try train(stage, state, nodes, bindings: bindings, from: start.step, measuring()) else {
-                return false
+            try lead?.beginStage(declaration(of: stage, startStep: start.step))
+            if start.step == 0 { try drawSamples(of: stage, steps, step: 0) }
+            guard try train(stage, steps, state, nodes, bindings: bindings, from: start.step, measuring()) else {
+                return nil
             }
         }
         removeNodeCheckpoints(of: stage.name, nodes)
-        if printsWeightsHash && lead != nil && stage.name != "classifier" {
-            announce("weights \(stage.name) sha256:\(state.weightsHash)")
+        if printsWeightsHash && stage.name != "classifier" {
+            let hash = try state.weightsHash(steps)
+            if lead != nil { announce("weights \(stage.name) sha256:\(hash)") }
         }
-        return true
+        return try steps.result()
     }
 
     private func declaration(of stage: some TrainingStage, startStep: Int) -> StageDeclaration {
@@ -236,10 +241,9 @@ package final class Worker {
 
     /// Runs the granted windows until the stage, or the run, ends. True if the stage is complete.
     private func train(
-        _ stage: some TrainingStage, _ state: StageState, _ nodes: NodePlace?, bindings: [String: String],
-        from start: Int, _ measurement: InLoopMeasurement?
+        _ stage: some TrainingStage, _ steps: StageSteps, _ state: StageState, _ nodes: NodePlace?,
+        bindings: [String: String], from start: Int, _ measurement: InLoopMeasurement?
     ) throws -> Bool {
-        let steps = StageSteps(stage, configuration.launch.reduction, communicator)
         let saver = makeSaver(stage)
         let shared = SharedPlace(state, store: folder.checkpoints(of: stage.name), communicator)
         var step = start
@@ -250,22 +254,23 @@ package final class Worker {
                     images: images))
         }
         func measuredMetadata(isLast: Bool) throws -> [String: String] {
-            let figures = try measurement?.figures(isLast: isLast) { report(.evaluating) } ?? []
+            let figures = try measurement?.figures(steps, isLast: isLast) { report(.evaluating) } ?? []
             if !figures.isEmpty { report(.saving, figures) }
             return metadata(state, bindings: bindings, figures: figures, isComplete: isLast)
         }
         while true {
             let window = try nextWindow(stage.name, from: step)
             try saver.advance(at: step)
-            for kind in window.kinds {
-                let metrics = try steps.take(step, kind)
+            let kinds = window.kinds
+            for (index, kind) in kinds.enumerated() {
+                let metrics = try steps.take(step, kind, next: kinds.dropFirst(index + 1).first)
                 step += 1
                 report(.training, metrics, images: stage.batch)
                 try saver.notice()
                 let ends = window.finishesStage && step == window.endStep
                 if window.checkpointAfter.contains(step) && !ends {
                     try saver.begin(step: step, metadata: measuredMetadata(isLast: false), in: shared)
-                    if lead != nil { try drawSamples(of: stage, step: step) }
+                    try drawSamples(of: stage, steps, step: step)
                 } else if let nodes, step.isMultiple(of: configuration.checkpoints.nodeEverySteps), !ends,
                     !saver.isWriting
                 {
@@ -276,10 +281,8 @@ package final class Worker {
             if window.finishesStage {
                 try saver.saveAtEnd(
                     step: step, metadata: measuredMetadata(isLast: true), in: shared, retry: endSaveRetry)
-                if let lead {
-                    try drawSamples(of: stage, step: step)
-                    try lead.stageFinished(stage.name, step: step)
-                }
+                try drawSamples(of: stage, steps, step: step)
+                try lead?.stageFinished(stage.name, step: step)
                 return true
             }
             if window.stopsAtEnd {
@@ -290,13 +293,18 @@ package final class Worker {
     }
 
     /// Draws samples that show the progress of a stage, named after the step of its checkpoint. Does nothing if the kind
-    /// of data has no such samples, or if the stage trains no network that draws.
-    private func drawSamples(of stage: some TrainingStage, step: Int) throws {
-        guard let generate = stage.generator, let sheet = try kind.sampleSheet(of: stage.images.source) else { return }
+    /// of data has no such samples, or if the stage trains no network that draws. Collective.
+    private func drawSamples(of stage: some TrainingStage, _ steps: StageSteps, step: Int) throws {
+        guard let sampler = stage.progressSampler, let sheet = try kind.sampleSheet(of: stage.images.source) else {
+            return
+        }
+        let (weights, writer) = (try steps.result(), SampleWriter(kind: kind))
+        let pictures = try writer.pictures(sheet, batch: stage.microbatchSize, sharedWork) {
+            sampler.sample(weights, condition: $0, noise: $1)
+        }
+        guard lead != nil else { return }
         do {
-            let writer = SampleWriter(kind: kind)
-            let pictures = try writer.pictures(sheet, batch: stage.microbatchSize, generate)
-            try writer.write(kind.raster(of: pictures, sheet), name: CheckpointStore.stepName(step))
+            try writer.write(kind.raster(of: pictures.get(), sheet), name: CheckpointStore.stepName(step))
         } catch {
             try lead?.notice("cannot draw samples after step \(step): \(error)")
         }

@@ -117,7 +117,7 @@ package struct CycleBenchmark {
         return Measurement(
             ranks: communicator.size, microbatches: settings.microbatches, secondsPerCycle: median(slowest),
             peakResidentMebibytes: Int(reports.map { $0[0] }.max() ?? 0),
-            parameters: stage.result.layout.parameterCount, lastCriticLoss: lastCriticLoss,
+            parameters: stage.networks[0].optimizer.weights.layout.parameterCount, lastCriticLoss: lastCriticLoss,
             operationsPerCycle: StepWork(configuration).operationsPerCycle,
             peak: peakBefore.merged(with: .measure()), secondsByOperation: perCycle,
             secondsInTheRest: mean - perCycle.values.reduce(0, +))
@@ -128,15 +128,19 @@ package struct CycleBenchmark {
         try makeStage(teacherWeights(Denoiser(configuration.network)), configuration.precision.onThisProcessor)
     }
 
-    /// The same with these weights of the teacher's network. If the run has pairs, these are random too.
-    func makeStage(_ trained: NetworkWeights, _ precision: PrecisionConfiguration) throws -> DistillationStage {
+    /// The same with these weights of the teacher's network. If the run has pairs, these are random too. `link` says
+    /// for which rank it is, if not for that of the communicator.
+    func makeStage(
+        _ trained: NetworkWeights, _ precision: PrecisionConfiguration, link: (any Link)? = nil
+    ) throws -> DistillationStage {
+        let link = link ?? CommunicatorLink(communicator)
         let (settings, seed) = (configuration.distil, configuration.run.seed)
         let denoiser = Denoiser(configuration.network)
         let images = images
         var regression: DistillationStage.Regression?
         if settings.regressionWeight > 0 {
             let calls = settings.studentSigmas.count
-            let made = try images.gather(Array(0..<settings.batch)).images
+            let made = try images.gather(Array(0..<images.count)).images
             let pairs = TeacherPairs(
                 TeacherPairs.joined([Tensor](repeating: made, count: calls)), calls: calls, seed: seed
             ) { try images.gather($0).condition }
@@ -147,7 +151,7 @@ package struct CycleBenchmark {
             settings, denoiser: denoiser, trained: trained,
             teacher: FrozenTeacher(settings, denoiser: denoiser, trained: trained),
             precision: precision, classes: configuration.network.classes, images: images, regression: regression,
-            seed: seed)
+            seed: seed, owner: configuration.owner(rank: link.rank, of: link.machines.rankCount))
     }
 
     /// The weights of the teacher's network: those of its folder, or random ones. A dry run reads no files.
@@ -158,10 +162,11 @@ package struct CycleBenchmark {
         return NetworkWeights(denoiser.layout, precision: precision, seed: configuration.run.seed)
     }
 
-    /// A batch of random images.
+    /// A batch of random images. One of many microbatches repeats some.
     var images: TrainingImages {
         let (denoiser, network) = (Denoiser(configuration.network), configuration.network)
-        let count = configuration.distil.batch
+        let count = min(
+            configuration.distil.batch, max(128, configuration.distil.batch / configuration.distil.microbatches))
         let pixels = RandomStream(seed: configuration.run.seed, purpose: .dataOrder).normal(
             denoiser.shape(count), step: 0, firstSample: 0)
         let texts = denoiser.backbone.exampleCondition(count: count).texts.compactMap(\.self)

@@ -80,43 +80,55 @@ package struct ReductionBenchmark {
 
     private func measure(_ mode: ReductionMode, _ layout: ParameterLayout) throws -> Row? {
         let count = layout.elementCount
-        let reduction = mode.makeReduction(of: layout, microbatchCount: microbatches, communicator: communicator)
         var seconds: [Double] = []
         var hash: UInt64 = 0
+        let reduction = makeReduction(mode, layout, communicator)
         for round in 0...rounds {
-            Self.fill(reduction)
+            var end = 0.0
+            try Self.sum(reduction) { sum in
+                end = monotonicSeconds()
+                if round == rounds { hash = Self.hash(sum.gradient) }
+            }
             try communicator.barrier()
             let start = monotonicSeconds()
-            let sum = try reduction.finish().gradient
+            try reduction.agenda.finish()
             // The first round also creates memory pages and connections, so it does not count.
-            if round > 0 { seconds.append(monotonicSeconds() - start) }
-            if round == rounds { hash = Self.hash(sum) }
+            if round > 0 { seconds.append(end - start) }
         }
         let reports = try communicator.gather(words: [hash] + seconds.map(\.bitPattern))
         guard communicator.rank == 0 else { return nil }
         let slowest = (1...rounds).map { round in reports.map { Double(bitPattern: $0[round]) }.max() ?? 0 }
-        let alone = mode.makeReduction(of: layout, microbatchCount: microbatches, communicator: SelfCommunicator())
-        Self.fill(alone)
-        let expected = Self.hash(try alone.finish().gradient)
+        let alone = makeReduction(mode, layout, SelfCommunicator())
+        var expected: UInt64 = 0
+        try Self.sum(alone) { expected = Self.hash($0.gradient) }
+        try alone.agenda.finish()
         return Row(
             reduction: mode.rawValue, elements: count, milliseconds: median(slowest) * 1e3,
             gigabytes_per_second: Double(4 * count) / median(slowest) / 1e9,
             same_bits_on_all_ranks: reports.allSatisfy { $0[0] == hash }, same_bits_as_one_rank: hash == expected)
     }
 
-    /// Fills the vectors of this rank's microbatches. They depend only on the microbatch's number, and their sums are
-    /// inexact.
-    private static func fill(_ reduction: any GradientReduction) {
-        for microbatch in reduction.ownedMicrobatches {
-            reduction.add(microbatch) { gradient in
+    private func makeReduction(
+        _ mode: ReductionMode, _ layout: ParameterLayout, _ communicator: any Communicator
+    ) -> GradientReduction {
+        GradientReduction(
+            mode, of: [SummedNetwork(layout, rankCount: communicator.size)], microbatchCount: microbatches,
+            link: CommunicatorLink(communicator))
+    }
+
+    /// Fills the vectors of this rank's microbatches, and plans their sum. They depend only on the microbatch's number, and
+    /// their sums are inexact.
+    private static func sum(_ reduction: GradientReduction, then use: @escaping (GradientSum) -> Void) throws {
+        try reduction.sum(
+            0,
+            { microbatch, gradient in
                 var state = UInt32(truncatingIfNeeded: microbatch &+ 1) &* 0x9E37_79B9
                 for index in 0..<gradient.count {
                     state = state &* 1_664_525 &+ 1_013_904_223
                     gradient.buffer[index] = Float(Int32(bitPattern: state)) * 0x1p-31
                 }
                 return []
-            }
-        }
+            }, then: use)
     }
 
     /// FNV-1a over the bit patterns.

@@ -95,7 +95,7 @@ struct RunPasses {
         if !configuration.teacher.isGiven {
             let stage = TeacherStage(
                 configuration.teacher, denoiser: denoiser, precision: configuration.precision.teacher, images: images,
-                seed: seed)
+                seed: seed, owner: configuration.owner(rank: 0, of: 1))
             updates += Self.updates(of: stage, .teacher)
             stages.append(stage)
         }

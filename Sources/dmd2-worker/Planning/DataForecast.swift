@@ -15,7 +15,7 @@ package struct DataForecast: Sendable {
     package var evaluated: Int, shown = 0
     /// Seconds in which an autoencoder decodes the examples for a report.
     package var decodingSeconds = 0.0
-    /// Seconds in which rank 0 compares the drawn examples with the data.
+    /// Seconds in which one rank would compare the drawn examples with the data.
     package var comparisonSeconds = 0.0
     /// Seconds in which one process prepares all data. 0 if the run needs no preparation.
     package var preparationSeconds = 0.0

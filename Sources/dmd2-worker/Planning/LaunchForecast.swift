@@ -1,4 +1,4 @@
-import DMDCommunication
+package import DMDCommunication
 package import DMDCoordination
 import DMDDiffusion
 import DMDKernels
@@ -25,7 +25,8 @@ package struct LaunchForecast: Encodable, Sendable {
         package let fits_cores: Bool
         /// A cycle of the distillation: RATIO critic updates and one student update.
         package let cycle_seconds: Double
-        /// Its parts: forward and backward passes with the packing of weights, optimisers, sums between ranks.
+        /// Its parts: forward and backward passes with the packing of weights, optimisers, and the sums between
+        /// ranks that no pass hides.
         package let passes_seconds: Double
         package let update_seconds: Double
         package let reduction_seconds: Double
@@ -85,7 +86,9 @@ package struct LaunchForecast: Encodable, Sendable {
             func hours(_ stage: RunStage) -> Double {
                 (stages.first { $0.stage == stage.rawValue }?.seconds ?? 0) / 3600
             }
-            let rankBytes = MemoryForecast(configuration, work, ranks: count, dataBytes: data.bytes).total
+            let rankBytes = MemoryForecast(
+                configuration, work, ranks: count, ranksPerNode: connection.ranksPerNode, dataBytes: data.bytes
+            ).total
             let together = min(count, connection.ranksPerNode)
             let microbatches = (settings.microbatches + count - 1) / count
             return Row(
@@ -101,7 +104,8 @@ package struct LaunchForecast: Encodable, Sendable {
                 distil_hours: hours(.distil), teacher_hours: hours(.teacher), stages: stages,
                 run_seconds: stages.reduce(0) { $0 + $1.seconds })
         }
-        let memory = MemoryForecast(configuration, work, ranks: ranks.min() ?? 1, dataBytes: data.bytes)
+        let memory = MemoryForecast(
+            configuration, work, ranks: ranks.min() ?? 1, ranksPerNode: connection.ranksPerNode, dataBytes: data.bytes)
         func part(_ network: String, _ use: String, _ bytes: Int) -> Part {
             Part(network: network, use: use, mebibytes: Double(bytes) / Double(1 << 20))
         }

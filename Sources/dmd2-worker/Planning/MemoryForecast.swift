@@ -15,11 +15,11 @@ package import DMDTraining
 package struct MemoryForecast: Sendable {
     /// The needs of a network that do not depend on its layers.
     package enum Use: String, CaseIterable, Sendable {
-        /// Weights, the optimiser's moments and moving averages.
+        /// All weights, and the rank's part of the optimiser's moments and moving averages.
         case weights = "weights, optimiser"
         /// The copy of a rank's share of the state, which a checkpoint is written from.
         case checkpointCopy = "copy to save"
-        /// The gradients of microbatches, until they are summed.
+        /// The gradients of microbatches, until they are summed. The networks share these buffers, which count for the largest.
         case gradients
     }
 
@@ -56,23 +56,31 @@ package struct MemoryForecast: Sendable {
     }
 
     /// The memory of a rank in a launch of `ranks`. No other rank needs more. `dataBytes` is the size of the data set in
-    /// memory. `work` is that of the configuration.
-    package init(_ configuration: RunConfiguration, _ work: StepWork, ranks: Int, dataBytes: Int) {
+    /// memory. `work` is that of the configuration. By default, all ranks are on one machine.
+    package init(
+        _ configuration: RunConfiguration, _ work: StepWork, ranks: Int, ranksPerNode: Int = .max, dataBytes: Int
+    ) {
         let settings = configuration.distil
-        let buffers = ReductionBuffers.ofAllRanks(
-            configuration.launch.reduction, MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks))
         // If the run also saves on the disks of the machines, a rank needs a second copy of its share, and one of
         // another rank's.
         let copies = configuration.checkpoints.nodeFolder.isEmpty ? 1 : 3
         let trained = work.needs(of: .distil).networks
         var bytes: [String: [Use: Int]] = ["teacher": [.weights: work.teacherBytes]]
-        for network in trained {
-            let (parts, vectorBytes) = (network.layout.parts(rankCount: ranks), 4 * network.vectorCount)
+        let summed = trained.map { (ownership: Ownership($0.layout, rankCount: ranks), rounding: $0.rounding) }
+        let machines = Machines(rankCount: ranks, ranksPerMachine: ranksPerNode)
+        let tree = MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks)
+        let buffers = (0..<ranks).map {
+            ReductionBuffers(configuration.launch.reduction, of: summed, rank: $0, machines, tree).byteCount
+        }
+        let largest = trained.max { $0.layout.elementCount < $1.layout.elementCount }?.name
+        for (network, (ownership, rounding)) in zip(trained, summed) {
+            let (count, parts) = (network.layout.elementCount, network.layout.parts(rankCount: ranks))
+            let owned = configuration.sharesOptimizers ? ownership.largestCount : count
             bytes[network.name] = [
-                .weights: vectorBytes * network.layout.elementCount,
-                .checkpointCopy: copies * vectorBytes * (parts.map(\.elements.count).max() ?? 0),
-                .gradients: zip(buffers, network.layout.summedRuns(rankCount: ranks))
-                    .map { $0.byteCount(network.layout, $1) }.max() ?? 0,
+                // Rounded weights need their exact ones beside them.
+                .weights: 4 * (count + owned * (network.vectorCount - (rounding == nil ? 1 : 0))),
+                .checkpointCopy: copies * 4 * network.vectorCount * (parts.map(\.elements.count).max() ?? 0),
+                .gradients: network.name == largest ? buffers.max() ?? 0 : 0,
             ]
         }
         (self.bytes, networks) = (bytes, ["teacher"] + trained.map(\.name))
@@ -116,9 +124,12 @@ extension RunConfiguration {
     func loadedDataBytes(of examples: any ExampleSource) -> Int { kind.isPrepared ? 0 : examples.memoryByteCount }
 
     /// The bytes that a rank of this configuration's launch will need on this processor.
-    func rankBytes(dataBytes: Int) -> Int {
+    func rankBytes(ranksPerNode: Int = .max, dataBytes: Int) -> Int {
         let configuration = onThisProcessor
-        return MemoryForecast(configuration, StepWork(configuration), ranks: launch.ranks, dataBytes: dataBytes).total
+        return MemoryForecast(
+            configuration, StepWork(configuration), ranks: launch.ranks, ranksPerNode: ranksPerNode,
+            dataBytes: dataBytes
+        ).total
     }
 
     /// Returns the bytes that a rank is predicted to need: see `MemoryForecast`. Throws a `MemoryShortage` if `ranks`
@@ -126,7 +137,7 @@ extension RunConfiguration {
     /// bfloat16 count as float32 if this processor has no instructions for it.
     @discardableResult
     package func checkMemory(ranksHere ranks: Int, dataBytes: Int) throws(MemoryShortage) -> Int {
-        let rankBytes = rankBytes(dataBytes: dataBytes)
+        let rankBytes = rankBytes(ranksPerNode: max(ranks, 1), dataBytes: dataBytes)
         if let machineBytes = launch.memoryBytes,
             let shortage = MemoryShortage(ranks: ranks, rankBytes: rankBytes, machineBytes: machineBytes)
         {

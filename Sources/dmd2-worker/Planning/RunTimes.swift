@@ -2,6 +2,7 @@ import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDKernels
+import DMDModels
 import DMDRuns
 import DMDTensors
 import DMDTraining
@@ -14,7 +15,7 @@ struct RunTimes {
         var passes = 0.0
         /// Adding up the gradients of a rank, and the optimiser.
         var updates = 0.0
-        /// Sums over the ranks.
+        /// Sums over the ranks, as far as no pass hides them.
         var reductions = 0.0
 
         var seconds: Double { passes + updates + reductions }
@@ -31,7 +32,7 @@ struct RunTimes {
     private let rates: KernelRates
     private let connection: Interconnect
     private let threads: Int, nodeCores: Int
-    /// The seconds of a pass, without packing weights.
+    /// The seconds of a pass, without packing that serves several.
     private let seconds: [Pass: Double]
 
     /// The speed of the memory in `connection` is replaced by the measured one.
@@ -46,7 +47,8 @@ struct RunTimes {
         connection.memoryBytesPerSecond = rates.memoryBytesPerSecond
         (self.configuration, self.work, self.rates, self.connection) = (configuration, work, rates, connection)
         (threads, self.nodeCores) = (measured.threads, nodeCores)
-        var seconds = work.passes.mapValues { $0.sum { $0.isPacking ? 0 : rates.seconds($0) } }
+        let packsEachPass = configuration.packsEachPass
+        var seconds = work.passes.mapValues { $0.sum { $0.isPacking && !packsEachPass ? 0 : rates.seconds($0) } }
         for row in measured.passes ?? [] {
             // A processor without bfloat16 computes everything in float32.
             guard let calls = work.passes[row.pass],
@@ -82,9 +84,42 @@ struct RunTimes {
             of: .distil, [.criticAndStudent: Double(studentUpdates), .criticOnly: criticOnly],
             microbatches: settings.microbatches, ranks: ranks)
         // The student also draws the images of critic-only steps, and the input of its later calls.
-        let calls = criticOnly + Double(criticUpdates) * settings.meanRolloutCalls
-        sum.passes += calls * crowding(ranks) * own(settings.microbatches, ranks) * seconds[.studentCall, default: 0]
+        let (own, call) = (own(settings.microbatches, ranks), crowding(ranks) * seconds[.studentCall, default: 0])
+        let rollouts = rolloutCalls(ranks: ranks)
+        sum.passes += (criticOnly * own + Double(criticUpdates) * rollouts) * call
+        guard ranks > connection.ranksPerNode else { return sum }
+
+        // What travels meanwhile: see `StageSteps`. Gradients that leave during their own backward pass are not counted.
+        let networks = work.needs(of: .distil).networks
+        let transfers = networks.map { reduction(of: $0, settings.microbatches, ranks).transferSeconds }
+        let criticPasses = crowding(ranks) * own * seconds[.update(of: networks[1].name), default: 0]
+        let atStudent =
+            min(transfers[0], settings.criticPull > 0 ? 0 : criticPasses) + min(transfers[1], rollouts * call)
+        sum.reductions -= Double(studentUpdates) * atStudent + criticOnly * min(transfers[1], (rollouts + own) * call)
         return sum
+    }
+
+    /// The mean number of calls in a step that make the input of the student's trained call, on the rank that has the most.
+    private func rolloutCalls(ranks: Int) -> Double {
+        let settings = configuration.distil
+        guard settings.meanRolloutCalls > 0 else { return 0 }
+        let (tree, calls) = (
+            MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks), settings.studentSigmas.count
+        )
+        let most = (0..<calls).map { start in
+            (0..<ranks).map { rank in
+                tree.microbatches(of: rank).reduce(0) {
+                    $0 + DistillationDraws.call(of: calls, microbatch: $1, start: start)
+                }
+            }.max() ?? 0
+        }
+        return Double(most.reduce(0, +)) / Double(calls)
+    }
+
+    private func reduction(of network: StageNeeds.Network, _ microbatches: Int, _ ranks: Int) -> ReductionForecast {
+        ReductionForecast(
+            configuration.launch.reduction, of: network.layout, rounding: network.rounding, microbatches: microbatches,
+            ranks: ranks, connection)
     }
 
     /// So many steps of each kind.
@@ -98,25 +133,26 @@ struct RunTimes {
 
     private func update(of network: StageNeeds.Network, microbatches: Int, ranks: Int) -> Step {
         let (pass, own) = (Pass.update(of: network.name), own(microbatches, ranks))
-        let packing = work.passes[pass, default: [:]].sum { $0.isPacking ? rates.seconds($0) : 0 }
+        let packing =
+            configuration.packsEachPass
+            ? 0 : work.passes[pass, default: [:]].sum { $0.isPacking ? rates.seconds($0) : 0 }
         // The gradients of microbatches are set to zero, and added up.
-        let gathering = Double(4 * network.layout.elementCount) * (own + 3 * (own - 1)) / rates.memoryBytesPerSecond
+        let gathering = 4 * network.layout.elementCount * Int(own + 3 * (own - 1))
+        let updated = network.updateByteCount / (configuration.sharesOptimizers ? ranks : 1)
         let crowding = crowding(ranks)
         return Step(
             passes: crowding * (own * seconds[pass, default: 0] + packing),
-            updates: crowding * (rates.updateSeconds(byteCount: network.updateByteCount) + gathering),
-            reductions: ReductionForecast(
-                configuration.launch.reduction, microbatches: microbatches, ranks: ranks, connection
-            ).seconds(network.layout))
+            updates: crowding * rates.updateSeconds(byteCount: updated + gathering),
+            reductions: reduction(of: network, microbatches, ranks).seconds)
     }
 
     /// The threads of a machine for each of its cores, but at least 1.
-    private func crowding(_ ranks: Int) -> Double {
+    func crowding(_ ranks: Int) -> Double {
         max(1, Double(min(ranks, connection.ranksPerNode) * threads) / Double(nodeCores))
     }
 
     /// The microbatches of the rank that has the most.
-    private func own(_ microbatches: Int, _ ranks: Int) -> Double { Double((microbatches + ranks - 1) / ranks) }
+    func own(_ microbatches: Int, _ ranks: Int) -> Double { Double((microbatches + ranks - 1) / ranks) }
 
     /// The seconds in which ranks draw or judge `count` images together, in batches of the evaluation. `calls` says how often
     /// each pass computes an image.
@@ -132,4 +168,9 @@ struct RunTimes {
                 return sum + Double(call.value * own) * seconds[call.key, default: 0] / Double(images)
             }
     }
+}
+
+extension RunConfiguration {
+    /// True if nearly all packing of weights happens again in each pass: no form is kept, or only a frozen model's forward one.
+    fileprivate var packsEachPass: Bool { teacher.model != nil && (network.savesMemory || distil.loraRank > 0) }
 }

@@ -29,7 +29,7 @@ extension RunTimes {
             case .distil:
                 distillation(studentUpdates: distil.studentUpdates, criticUpdates: distil.steps, ranks: ranks).seconds
                     + Double(distil.studentUpdates + distil.steps) * Self.updateSeconds + measurements(ranks: ranks)
-                    + samples(data)
+                    + samples(ranks: ranks, data)
             case .evaluate: evaluation(ranks: ranks, data)
             }
         }
@@ -48,20 +48,30 @@ extension RunTimes {
                 images: settings.inLoopImages, ranks: ranks, studentCalls.merging([.judgement: 1]) { $1 })
     }
 
-    /// The samples that rank 0 draws at the start and at each checkpoint of the distillation.
-    private func samples(_ data: DataForecast) -> Double {
+    /// The samples at the start and at each checkpoint of the distillation.
+    private func samples(ranks: Int, _ data: DataForecast) -> Double {
         let (steps, interval) = (configuration.distil.steps, configuration.distil.checkpointEverySteps)
         let checkpoints = interval > 0 ? (steps + interval - 1) / interval : 1
-        return Double(1 + checkpoints) * (drawing(images: data.shown, ranks: 1, studentCalls) + data.decodingSeconds)
+        let batch = configuration.distil.batch / configuration.distil.microbatches
+        return Double(1 + checkpoints) * sheet(batch: batch, ranks: ranks, studentCalls, data)
+    }
+
+    /// The pictures of a sheet, whose batches the ranks share.
+    private func sheet(batch: Int, ranks: Int, _ calls: [Pass: Int], _ data: DataForecast) -> Double {
+        let batches = max(1, (data.shown + batch - 1) / batch)
+        return crowding(ranks) * own(batches, ranks) / Double(batches)
+            * (drawing(images: data.shown, ranks: 1, calls) + data.decodingSeconds)
     }
 
     private func evaluation(ranks: Int, _ data: DataForecast) -> Double {
         var calls = studentCalls
         calls[.teacherCall] = configuration.teacherSampler.networkCalls
-        // Rank 0 draws the samples of both generators for the report.
-        let report = drawing(images: data.shown, ranks: 1, calls) + 2 * data.decodingSeconds + Self.statisticsSeconds
+        let report = [studentCalls, [.teacherCall: configuration.teacherSampler.networkCalls]].reduce(
+            Self.statisticsSeconds
+        ) { $0 + sheet(batch: configuration.evaluate.batch, ranks: ranks, $1, data) }
         calls[.judgement] = 2
         return drawing(images: data.evaluated, ranks: ranks, calls)
-            + drawing(images: data.count, ranks: ranks, [.judgement: 1]) + data.comparisonSeconds + report
+            + drawing(images: data.count, ranks: ranks, [.judgement: 1])
+            + data.comparisonSeconds * crowding(ranks) * own(3, ranks) / 3 + report
     }
 }

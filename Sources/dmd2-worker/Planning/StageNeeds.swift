@@ -13,7 +13,9 @@ package struct StageNeeds: Sendable {
         package let layout: ParameterLayout
         /// Weights, moments and averages: each is a flat vector of this layout.
         package let vectorCount: Int
-        /// What an update reads and writes, after the gradient is summed.
+        /// Nil if its weights travel in float32.
+        let rounding: WeightRounding?
+        /// What an update of all weights reads and writes, after the gradient is summed.
         let updateByteCount: Int
     }
 
@@ -30,9 +32,12 @@ package struct StageNeeds: Sendable {
         networks = stage.networks.map { network in
             let layout = network.optimizer.weights.layout
             let gradient = ParameterValues(Tensor(uninitialized: Shape(layout.elementCount)))
-            let update = DryRun.calls { _ = network.update(by: gradient, scale: 1, learningRate: 0) }
+            let update = DryRun.calls {
+                _ = network.optimizer.update(gradient: gradient, scale: 1, learningRate: 0, averageKeep: 0)
+            }
             return Network(
                 name: network.name, layout: layout, vectorCount: network.vectorCount,
+                rounding: network.optimizer.rounding,
                 updateByteCount: Int(update.sum { Double($0.byteCount) }))
         }
         updated = Dictionary(uniqueKeysWithValues: StepKind.allCases.map { ($0, stage.updates(of: $0)) })

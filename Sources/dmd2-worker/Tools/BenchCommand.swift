@@ -15,7 +15,7 @@ struct BenchCommand: ParsableCommand {
     static let configuration = ToolDescription.bench.configuration(
         subcommands: [
             StepBenchCommand.self, StepRankCommand.self, KernelsBenchCommand.self, ReduceBenchCommand.self,
-            ReduceRankCommand.self,
+            ReduceRankCommand.self, ScaleBenchCommand.self,
             SampleBenchCommand.self, ModelBenchCommand.self, StatusBenchCommand.self,
         ])
 }

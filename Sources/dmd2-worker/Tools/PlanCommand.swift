@@ -12,7 +12,7 @@ import Foundation
 struct PlanCommand: ParsableCommand {
     static let configuration = ToolDescription.plan.configuration(
         discussion: """
-            It measures the speed of this machine, or reads measurements from --rates. The exit code is 69 if the run \
+            It measures the speed of this machine, or takes it from --rates or --tflops. The exit code is 69 if the run \
             does not fit into memory. With --ranks, it is 69 if one of these numbers does not fit.
 
             With launch.device, it compiles the programs of the run, which takes minutes, and tells only the memory that \
@@ -35,11 +35,7 @@ struct PlanCommand: ParsableCommand {
     @Option(help: "Cores of each machine. Default: the cores of this one.")
     var cores: Int?
 
-    @Option(help: "Speed of the network between machines, in Gbit/s.")
-    var linkGbit = 10.0
-
-    @Option(help: "Time that a message between machines takes, in microseconds.")
-    var latencyUs = 30.0
+    @OptionGroup var cluster: ClusterOptions
 
     @Option(
         name: .customLong("memory-gib"),
@@ -54,12 +50,13 @@ struct PlanCommand: ParsableCommand {
             throw ValidationError("--ranks-per-node \(ranksPerNode) is outside 1 to 1000000")
         }
         if let cores, cores < 1 { throw ValidationError("--cores \(cores) is less than 1") }
-        if !(linkGbit > 0) { throw ValidationError("--link-gbit \(linkGbit) is not greater than 0") }
-        if !(latencyUs >= 0) { throw ValidationError("--latency-us \(latencyUs) is not at least 0") }
+        if rates != nil, cluster.tflops != nil {
+            throw ValidationError("--rates and --tflops describe the same; name one")
+        }
         if let memoryGiB, !(memoryGiB > 0 && memoryGiB <= 1e6) {
             throw ValidationError("--memory-gib \(memoryGiB) is not greater than 0 and at most 1e6")
         }
-        if let ranks, Self.numbers(ranks) == nil {
+        if let ranks, CountList(argument: ranks) == nil {
             throw ValidationError("--ranks \(ranks) is not a list of numbers of at least 1, such as 1,2,4")
         }
     }
@@ -67,7 +64,7 @@ struct PlanCommand: ParsableCommand {
     func run() throws {
         let wanted = try RunConfiguration.load(path: config, overrides: overrides.assignments)
         // Measurements of another machine are about its processor, not about this one.
-        let configuration = rates == nil ? wanted.onThisProcessor : wanted
+        let configuration = rates == nil && cluster.tflops == nil ? wanted.onThisProcessor : wanted
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
         if !wanted.launch.deviceChoice.isOwnKernels {
             StandardError.write("dmd2: compiling the networks, which takes minutes\n")
@@ -81,17 +78,18 @@ struct PlanCommand: ParsableCommand {
             return
         }
         let counts = try rankCounts(configuration)
-        let measured = try measuredKernels(configuration)
+        let threads = configuration.launch.threadsPerRank
+        // A described machine has the cores for its ranks.
+        let cores = self.cores ?? (cluster.tflops == nil ? ThisMachine.coreCount : threads * (ranksPerNode ?? 1))
+        let together = ranksPerNode ?? max(1, cores / threads)
+        let measured =
+            try cluster.describedRates(configuration, ranksPerNode: together) ?? measuredKernels(configuration)
         ThreadPool.configure(threadCount: measured.threads)
         // A plan is also possible on a machine without the data.
         let data = Result { try DataForecast(configuration) }
-        let cores = self.cores ?? ThisMachine.coreCount
-        let together = ranksPerNode ?? max(1, cores / configuration.launch.threadsPerRank)
         let forecast = try LaunchForecast(
             configuration, ranks: counts, measured: measured,
-            connection: Interconnect(
-                ranksPerNode: together, linkBytesPerSecond: linkGbit * 1e9 / 8, latencySeconds: latencyUs * 1e-6,
-                memoryBytesPerSecond: 0),
+            connection: cluster.interconnect(ranksPerNode: together, measuresMemory: false),
             nodeCores: cores, nodeBytes: machineBytes,
             data: (try? data.get()) ?? DataForecast(evaluated: configuration.evaluate.images))
         for doubt in configuration.doubts {
@@ -109,19 +107,13 @@ struct PlanCommand: ParsableCommand {
         }
     }
 
-    private static func numbers(_ text: String) -> [Int]? {
-        let numbers = text.split(separator: ",", omittingEmptySubsequences: false).map { Int($0) }
-        let counts = numbers.compactMap(\.self)
-        return counts.count == numbers.count && counts.allSatisfy { $0 >= 1 } ? counts : nil
-    }
-
     /// The launches to forecast; none may have more ranks than a stage has microbatches.
     private func rankCounts(_ configuration: RunConfiguration) throws -> [Int] {
         let (plan, settings) = (StagePlan(configuration), configuration)
         let most = min(
             settings.distil.microbatches, plan.contains(.teacher) ? settings.teacher.microbatches : .max,
             plan.contains(.classifier) ? settings.classifier.microbatches : .max)
-        if let counts = ranks.flatMap(Self.numbers) {
+        if let counts = ranks.flatMap(CountList.init)?.counts {
             if let count = counts.first(where: { $0 > most }) {
                 throw CommandFailure(
                     .usage,
@@ -186,7 +178,7 @@ struct PlanCommand: ParsableCommand {
             (
                 "node",
                 "\(forecast.ranks_per_node) ranks, \(forecast.node_cores) cores, \(machine > 0 ? "\(machine) MiB" : "unknown memory"), "
-                    + "link \(NumberText.figure(linkGbit)) Gbit/s, \(NumberText.figure(latencyUs)) us"
+                    + "link \(NumberText.figure(cluster.linkGbit)) Gbit/s, \(NumberText.figure(cluster.latencyUs)) us"
             ),
         ]
         let uses = forecast.memory.map { part in

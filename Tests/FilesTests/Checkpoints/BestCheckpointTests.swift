@@ -13,7 +13,9 @@ struct BestCheckpointTests {
         let file = try store.writeShard(rank: 0, of: 1, share: [], in: save).0
         let metadata = distance.map { [CheckpointStore.distanceKey: String($0)] } ?? [:]
         try store.describe(
-            Manifest(stage: "distil", step: step, launchNumber: 1, shares: [[]], files: [file], metadata: metadata))
+            Manifest(
+                stage: "distil", step: step, launchNumber: 1, shares: [[TensorView]()], files: [file],
+                metadata: metadata))
         _ = try store.publish(step: step, launchNumber: 1)
         try store.removeOutdated(after: step, launchNumber: 1)
     }

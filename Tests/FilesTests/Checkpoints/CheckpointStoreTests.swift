@@ -126,7 +126,8 @@ struct CheckpointStoreTests {
         #expect(throws: CheckpointError.self) { try store.publish(step: 1, launchNumber: 1) }
         try store.describe(
             Manifest(
-                stage: "distil", step: 1, launchNumber: 1, shares: [[], []], files: [first, first], metadata: [:]))
+                stage: "distil", step: 1, launchNumber: 1, shares: [[TensorView](), []], files: [first, first],
+                metadata: [:]))
         #expect(throws: CheckpointError.self) { try store.publish(step: 1, launchNumber: 1) }
         let second = try store.writeShard(rank: 1, of: 2, share: [], in: save).0
         #expect(second == first, "both are empty")

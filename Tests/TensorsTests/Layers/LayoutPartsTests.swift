@@ -1,3 +1,4 @@
+import DMDKernels
 import DMDTensors
 import Testing
 
@@ -43,13 +44,32 @@ import Testing
         #expect(huge.parts(rankCount: 4).map(\.tensors) == [0..<1, 1..<2, 2..<2, 2..<3])
     }
 
-    @Test("No rank sums more than twice its share of a gradient", arguments: sizes, [1, 2, 3, 7, 64])
-    func summed(sizes: [Int], rankCount: Int) {
-        let layout = Self.layout(sizes)
-        let runs = layout.summedRuns(rankCount: rankCount)
-        #expect(runs.count == rankCount && runs.flatMap(\.self) == Array(0..<layout.elementCount))
-        // Runs begin at multiples of 16.
-        let equal = (layout.elementCount / rankCount + 16) / 16 * 16
-        #expect(runs.allSatisfy { $0.count <= 2 * equal })
+    @Test("The owners' runs cover a network, evenly but for a piece of the norm", arguments: [1, 2, 3, 7, 64])
+    func ownership(rankCount: Int) {
+        for sizes in Self.sizes + [[70, 1_000_000, 5, 200_000]] {
+            let layout = Self.layout(sizes)
+            let ownership = Ownership(layout, rankCount: rankCount, runLength: 100)
+            let runs = Array(ownership.buckets.joined())
+            #expect(runs.elements == 0..<layout.elementCount)
+            #expect(zip(runs, runs.dropFirst()).allSatisfy { $0.upperBound == $1.lowerBound })
+            let piece = min(65_536, (sizes.max() ?? 0) + 15)
+            #expect(runs.allSatisfy { $0.count <= layout.elementCount / runs.count + piece + 16 })
+            for rank in 0..<rankCount {
+                #expect(ownership.pieces(of: rank).allSatisfy { ownership.owners(of: $0).map(\.rank) == [rank] })
+            }
+        }
+    }
+
+    @Test("Ranks that sum the squares of their pieces get the bits of one that sums tensor by tensor", arguments: 1...5)
+    func norm(rankCount: Int) {
+        let layout = Self.layout([70, 300_000, 5, 140_000])
+        let gradient = RandomStream(seed: 1, purpose: .teacherNoise)
+            .normal(Shape(1, layout.elementCount), step: 0, firstSample: 0)
+        let expected = layout.entries.reduce(0) {
+            $0 + OptimizerStep.sumOfSquares(gradient.pointer + $1.offset, count: $1.count)
+        }
+        let ownership = Ownership(layout, rankCount: rankCount, runLength: 30_000)
+        let sums = (0..<rankCount).map { OptimizerStep.sumsOfSquares(gradient.pointer, in: ownership.pieces(of: $0)) }
+        #expect(ownership.total(ofPieces: sums) == expected)
     }
 }

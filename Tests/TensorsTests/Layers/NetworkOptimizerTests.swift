@@ -1,3 +1,4 @@
+import DMDKernels
 import DMDTensors
 import Testing
 
@@ -69,7 +70,7 @@ import Testing
         let optimizer = NetworkOptimizer(weights, AdamWConfiguration(), keepsAverage: true)
         let gradient = Tensor(repeating: 1, Shape(layout.elementCount))
         _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 0.1, averageKeep: 0.5)
-        let average = try #require(optimizer.average)
+        let average = try #require(optimizer.average?.whole)
         for network in [weights, average] {
             let after = network.named.map(\.value.elements)
             #expect(after[1] == before[1])
@@ -77,10 +78,47 @@ import Testing
         }
     }
 
+    @Test("A further average has the same bits as the first if the decay is the same")
+    func furtherAverages() {
+        var layout = ParameterLayout()
+        _ = layout.add("w", [100], .uniform(bound: 1))
+        let optimizer = NetworkOptimizer(
+            NetworkWeights(layout, seed: 1), AdamWConfiguration(), keepsAverage: true, furtherDecays: [0.9, 0.99])
+        for step in 0..<5 {
+            let gradient = RandomStream(seed: 2, purpose: .teacherNoise)
+                .normal(Shape(1, layout.elementCount), step: step, firstSample: 0)
+            _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 0.1, averageKeep: 0.9)
+        }
+        let further = optimizer.furtherAverages.map(\.values.onHost.elements)
+        #expect(further[0] == optimizer.average?.onHost.elements)
+        #expect(further[1] != further[0])
+    }
+
+    @Test("A network in bfloat16 computes with rounded matrices, and updates too small for them still add up")
+    func rounding() {
+        var layout = ParameterLayout()
+        _ = layout.add("matrix", [4, 4], .ones)
+        _ = layout.add("bias", [16], .ones)
+        var configuration = AdamWConfiguration()
+        configuration.weightDecay = 0
+        let optimizer = NetworkOptimizer(
+            NetworkWeights(layout, precision: .bfloat16, seed: 1), configuration, keepsAverage: false,
+            owner: Owner(rank: 0, of: 1))
+        let gradient = Tensor(repeating: -1, Shape(32))
+        let matrices = (1...5).map { _ in
+            _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 1e-3, averageKeep: 0)
+            return optimizer.weights[0].elements[0]
+        }
+        // The next number after 1 is 1 + 1/128. Each update adds 0.001.
+        #expect(matrices == [1, 1, 1, 1 + 0x1p-7, 1 + 0x1p-7])
+        #expect(abs(optimizer.master.onHost.elements[0] - 1.005) < 1e-5)
+        #expect(optimizer.weights[1].elements[0] == optimizer.master.onHost.elements[0])
+    }
+
     @Test("The moving average starts at the weights and keeps the given share")
     func movingAverage() throws {
         let optimizer = Self.optimizer(16, keepsAverage: true)
-        let average = try #require(optimizer.average)
+        let average = try #require(optimizer.average?.whole)
         let start = optimizer.weights.values.elements
         #expect(average.values.elements == start)
         let gradient = Tensor(repeating: 1, Shape(16))

@@ -144,15 +144,15 @@ struct LaunchForecastTests {
         #expect(rows[0].cycle_seconds > 0)
     }
 
-    @Test("Ranks share the microbatches, and each update's sum costs them two latencies")
+    @Test("Ranks share the microbatches, and wait for the sums that no pass hides")
     func ranks() throws {
         let configuration = RunConfiguration(name: "digits")
-        let rows = try forecast(configuration, ranks: [1, 2, 3, 4], latency: 1e-3).launches
+        let rows = try forecast(configuration, ranks: [1, 2, 3, 4], latency: 1e-4).launches
         // Of four microbatches three ranks have one, one and two.
         #expect(rows.map(\.microbatches) == [4, 2, 2, 1])
         let passes = operations(configuration) / 1e11
-        // Five sums of the critic and one of the student: an exchange and a ring of one message each.
-        #expect(abs(rows[1].cycle_seconds - (passes / 2 + 6 * 2e-3)) < 1e-4 * passes)
+        // An update has three exchanges of two latencies. Passes hide all but the critic's before a step of the student.
+        #expect(abs(rows[1].cycle_seconds - (passes / 2 + 6 * 1e-4)) < 1e-4 * passes)
         #expect(abs(rows[3].passes_seconds - passes / 4) < 1e-4 * passes)
         #expect(abs(rows[1].efficiency - passes / (2 * rows[1].cycle_seconds)) < 1e-3)
     }
@@ -193,8 +193,8 @@ struct LaunchForecastTests {
         }
         let (before, after) = (try figures(work, tiny.configuration), try figures(wider, tiny.configuration))
         let layout = WiderStage.layout
-        // Weights and two moments, their copy for a save, and three partial sums of four microbatches.
-        #expect(after.memory - before.memory == 4 * (3 + 3 + 3) * layout.elementCount)
+        // Weights and two moments, and their copy for a save. Its gradients fit into the critic's buffers.
+        #expect(after.memory - before.memory == 4 * (3 + 3) * layout.elementCount)
         #expect(after.disk - before.disk == 4 * 3 * layout.parameterCount)
         // Four gradients are zeroed and added up, which are 4 + 3 * 3 numbers. AdamW and the norm see eight.
         #expect(abs(after.time - before.time - Double(4 * (13 + 8) * layout.elementCount)) < 1)

@@ -41,11 +41,17 @@ struct MemoryForecastTests {
         // What is saved is copied, each rank its share.
         #expect(forecast(ranks: 2).bytes("student", .checkpointCopy) == 4 * largestPart(2))
         #expect(counted.bytes("critic", .checkpointCopy) == 3 * withHead)
+        // All ranks have the weights, and each its part of the rest.
+        func owned(_ layout: ParameterLayout, _ ranks: Int) -> Int {
+            4 * Ownership(layout, rankCount: ranks).largestCount
+        }
+        #expect(owned(critic.layout, 4) < withHead / 3)
+        #expect(forecast(ranks: 4).bytes("student", .weights) == network + 3 * owned(critic.denoiser.layout, 4))
         // One rank adds up four microbatches on the way: at the last one three partial sums are there. Two ranks have two, and
-        // their part of the other's one. Four have one, and their part of three others'.
-        #expect(counted.bytes("student", .gradients) == 3 * network)
-        #expect(forecast(ranks: 2).bytes("student", .gradients) == 2 * network + largestPart(2))
-        #expect(forecast(ranks: 4).bytes("student", .gradients) == network + 3 * largestPart(4))
+        // their part of the other's one. Four have one, and their part of three others'. The student uses the critic's.
+        #expect(counted.bytes("critic", .gradients) == 3 * withHead && counted.bytes("student", .gradients) == 0)
+        #expect(forecast(ranks: 2).bytes("critic", .gradients) == 2 * withHead + owned(critic.layout, 2))
+        #expect(forecast(ranks: 4).bytes("critic", .gradients) == withHead + 3 * owned(critic.layout, 4))
     }
 
     @Test("The total is the sum of all parts, and stages with the same shapes add nothing")

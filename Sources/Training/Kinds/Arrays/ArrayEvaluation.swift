@@ -38,8 +38,8 @@ extension ArrayKind {
         let (heldOut, conditions) = try prepared(split.heldOut)
         let drawn = try stage.draw(
             Condition(labels: heldOut.labels.map { _ in nil }, numbers: heldOut.numbers), width: transform.width)
-        guard stage.isLead else { return }
 
+        // A rank describes only the sets that its own tests need.
         let observables = try observables(of: source)
         func decoded(_ values: [Float], _ conditions: [[Float]]) -> [[Float]] {
             conditions.enumerated().map { index, conditions in
@@ -49,35 +49,33 @@ extension ArrayKind {
             }
         }
         let calorimeter = try configuration.data.openCalorimeter()
-        let comparison = calorimeter.map {
+        lazy var comparison = calorimeter.map {
             ShowerComparison(
                 $0, data: decoded(heldOut.pixels, conditions), energies: conditions.map { $0[0] },
                 seed: configuration.run.seed)
         }
-        func observed(
-            _ values: [Float], _ conditions: [[Float]]
-        ) -> (examples: ObservedExamples, showers: ShowerComparison.Showers?) {
-            let examples = decoded(values, conditions)
-            return (
-                ObservedExamples(
-                    observables: zip(examples, conditions).map(observables.values), conditions: conditions,
-                    encodedConditions: conditions.map(transform.encoded(conditions:))),
-                comparison?.showers(examples, energies: conditions.map { $0[0] })
-            )
+        func observed(_ values: [Float], _ conditions: [[Float]]) -> ObservedExamples {
+            ObservedExamples(
+                observables: zip(decoded(values, conditions), conditions).map(observables.values),
+                conditions: conditions, encodedConditions: conditions.map(transform.encoded(conditions:)))
         }
-        let data = observed(heldOut.pixels, conditions).examples
-        let learnt = try prepared(split.training)
-        let (others, otherShowers) = observed(learnt.examples.pixels, learnt.conditions)
-        let (teacher, teacherShowers) = observed(drawn.teacher, conditions)
-        let (student, studentShowers) = observed(drawn.student, conditions)
-        let seed = configuration.run.seed
-        let real =
-            count < TwoSampleClassifier.fewestExamples
+        func showers(_ values: [Float], _ conditions: [[Float]]) -> ShowerComparison.Showers? {
+            comparison?.showers(decoded(values, conditions), energies: conditions.map { $0[0] })
+        }
+        let (learnt, seed) = (try prepared(split.training), configuration.run.seed)
+        lazy var data = observed(heldOut.pixels, conditions)
+        lazy var others = observed(learnt.examples.pixels, learnt.conditions)
+        lazy var teacher = observed(drawn.teacher, conditions)
+        lazy var student = observed(drawn.student, conditions)
+        lazy var teacherShowers = showers(drawn.teacher, conditions)
+        lazy var studentShowers = showers(drawn.student, conditions)
+        let needs = needs(observables)
+        lazy var real =
+            count < needs.classifier
             ? nil
             : RealExamples(
                 data: data, others: others, names: observables.names,
                 conditionNames: configuration.data.conditionNames, seed: seed)
-        let needs = needs(observables)
         func distance(_ examples: ObservedExamples) throws -> Double? {
             count < needs.distance ? nil : try examples.frechetDistance(to: data)
         }
@@ -86,16 +84,33 @@ extension ArrayKind {
                 networkCalls: networkCalls, frechetDistance: try distance(examples),
                 certificate: real?.certificate(of: examples))
         }
+        func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ChallengeFigures? {
+            count < ShowerComparison.fewestShowers ? nil : try showers().flatMap { try comparison?.figures(of: $0) }
+        }
+        let (ranks, generators) = (stage.ranks, stage.generators)
+        let tests = (
+            teacher: try ranks.test(0) { try measure(teacher, networkCalls: generators.teacherSampler.networkCalls) },
+            student: try ranks.test(1) { try measure(student, networkCalls: generators.studentSampler.networkCalls) },
+            others: try ranks.test(2) { try distance(others) },
+            both: ranks.test(2) {
+                count < needs.classifier
+                    ? nil : TwoSampleClassifier.separability(teacher.rows, student.rows, seed: seed)
+            }
+        )
+        let challenge = [
+            ("teacher", try ranks.test(0) { try figures(teacherShowers) }),
+            ("student", try ranks.test(1) { try figures(studentShowers) }),
+            ("other_data", try ranks.test(2) { try figures(showers(learnt.examples.pixels, learnt.conditions)) }),
+        ]
         var result = ArrayResult(
-            teacher: try measure(teacher, networkCalls: stage.generators.teacherSampler.networkCalls),
-            student: try measure(student, networkCalls: stage.generators.studentSampler.networkCalls),
-            frechetDistanceOfData: try distance(others),
-            studentAgainstTeacher: real == nil
-                ? nil : TwoSampleClassifier.separability(teacher.rows, student.rows, seed: seed),
+            teacher: try tests.teacher.get(), student: try tests.student.get(),
+            frechetDistanceOfData: try tests.others.get(), studentAgainstTeacher: try tests.both.get(),
             examples: count, seed: seed, note: noteOnFigures(observables, count: source.count) ?? "")
-        if let comparison, let teacherShowers, let studentShowers, let otherShowers {
-            let sets = ["teacher": teacherShowers, "student": studentShowers, "other_data": otherShowers]
-            if count >= ShowerComparison.fewestShowers { result.challenge = try sets.mapValues(comparison.figures) }
+        let found = try challenge.compactMap { name, test in try test.get().map { (name, $0) } }
+        if !found.isEmpty { result.challenge = Dictionary(uniqueKeysWithValues: found) }
+        guard stage.isLead else { return }
+
+        if let comparison, let teacherShowers, let studentShowers {
             return try stage.finish(
                 result, distributions: comparison.plots([("student", studentShowers), ("teacher", teacherShowers)]))
         }

@@ -45,40 +45,40 @@ package struct CaptionKind: PictureKind {
         let own = captions.map { pictures[$0, default: []].map(\.offset) }
         let width = learnt.elementCount
         let drawn = try stage.draw(Condition(captions: captions), width: width)
-        guard stage.isLead else { return }
+        let sheets = try sampleSheet(of: learnt).map(stage.draw) ?? []
 
-        // The data may be larger than the memory.
-        let made = [drawn.teacher, drawn.student].map { Tensor($0, Shape(captions.count, width)) }
-        var distances = [[[Float]]](repeating: own.map { _ in [] }, count: made.count)
-        func compare(_ pictures: LabelledImages) {
-            let pictures = Tensor(pictures.pixels, Shape(pictures.count, width))
-            for (generator, made) in made.enumerated() {
+        func measure(_ drawn: [Float], networkCalls: Int) throws -> CaptionResult.Generator {
+            let made = Tensor(drawn, Shape(captions.count, width))
+            var distances: [[Float]] = own.map { _ in [] }
+            func compare(_ pictures: LabelledImages) {
+                let pictures = Tensor(pictures.pixels, Shape(pictures.count, width))
                 for (n, row) in OwnPictures.distances(made: made, pictures: pictures).enumerated() {
-                    distances[generator][n] += row
+                    distances[n] += row
                 }
             }
-        }
-        for start in stride(from: 0, to: learnt.count, by: 1000) {
-            compare(try learnt.examples(Array(start..<min(learnt.count, start + 1000))))
-        }
-        if leftOut.count > 0 { compare(leftOut) }
-
-        func measure(_ distances: [[Float]], _ range: Range<Int>) -> CaptionResult.Pictures {
-            let found = OwnPictures(distances: distances[range], own: own[range], learntCount: learnt.count)
+            // The data may be larger than the memory.
+            for start in stride(from: 0, to: learnt.count, by: 1000) {
+                compare(try learnt.examples(Array(start..<min(learnt.count, start + 1000))))
+            }
+            if leftOut.count > 0 { compare(leftOut) }
+            func figures(_ range: Range<Int>) -> CaptionResult.Pictures {
+                let found = OwnPictures(distances: distances[range], own: own[range], learntCount: learnt.count)
+                return .init(
+                    count: range.count, ownFirst: found.firstShare, ownAmongFive: found.amongFiveShare,
+                    nearestDistance: found.nearestDistance)
+            }
             return .init(
-                count: range.count, ownFirst: found.firstShare, ownAmongFive: found.amongFiveShare,
-                nearestDistance: found.nearestDistance)
+                networkCalls: networkCalls, known: figures(0..<known.count),
+                leftOut: leftOut.count == 0 ? nil : figures(known.count..<own.count))
         }
-        func measure(_ distances: [[Float]], networkCalls: Int) -> CaptionResult.Generator {
-            .init(
-                networkCalls: networkCalls, known: measure(distances, 0..<known.count),
-                leftOut: leftOut.count == 0 ? nil : measure(distances, known.count..<own.count))
+        let teacher = try stage.ranks.test(0) {
+            try measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls)
         }
-        let result = CaptionResult(
-            teacher: measure(distances[0], networkCalls: stage.generators.teacherSampler.networkCalls),
-            student: measure(distances[1], networkCalls: stage.generators.studentSampler.networkCalls),
-            seed: configuration.run.seed)
-        try stage.finish(result) { try sampleSheet(of: learnt).map { try stage.draw($0) } ?? [] }
+        let student = try stage.ranks.test(1) {
+            try measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
+        }
+        let result = CaptionResult(teacher: try teacher.get(), student: try student.get(), seed: configuration.run.seed)
+        if stage.isLead { try stage.finish(result) { sheets } }
     }
 
     /// Returns at most `evaluate.images` images of the folder `held-out` inside the data's folder. No network learns

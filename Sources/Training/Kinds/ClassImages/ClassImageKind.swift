@@ -80,10 +80,10 @@ package struct ClassImageKind: PictureKind {
             student: try judge.pretrainedDistance(of: drawn.student, to: stage.images, stage.ranks),
             data: try judge.pretrained?.distanceOfData(stage.images, stage.ranks)
         )
-        guard stage.isLead else { return }
+        let sheets = try sampleSheet(of: source).map(stage.draw) ?? []
 
-        let realStatistics = real.statistics
-        let heldOut = HeldOutImages(of: real, judge: judge, seed: configuration.run.seed)
+        lazy var realStatistics = real.statistics
+        lazy var heldOut = HeldOutImages(of: real, judge: judge, seed: configuration.run.seed)
         let missingDistance = MissingFigures.distance(real: source.count, drawn: labels.count)
         func measure(_ rows: [Float], networkCalls: Int, _ dinov2Distance: Double?) throws -> ClassImageResult.Generator
         {
@@ -95,14 +95,23 @@ package struct ClassImageKind: PictureKind {
                 classAgreement: images.generatedAgreement, images: labels.count,
                 certificate: heldOut?.certificate(of: images), dinov2Distance: dinov2Distance)
         }
-        let student = try measure(
-            drawn.student, networkCalls: stage.generators.studentSampler.networkCalls, pretrained.student)
+        let tests = (
+            try stage.ranks.test(0) {
+                try measure(
+                    drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls, pretrained.teacher)
+            },
+            try stage.ranks.test(1) {
+                try measure(
+                    drawn.student, networkCalls: stage.generators.studentSampler.networkCalls, pretrained.student)
+            }
+        )
+        let (teacher, student) = (try tests.0.get(), try tests.1.get())
+        guard stage.isLead else { return }
+
         let missingCertificate =
             student.certificate == nil ? MissingFigures.certificate(real: source.count, drawn: labels.count) : nil
         let result = ClassImageResult(
-            teacher: try measure(
-                drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls, pretrained.teacher),
-            student: student,
+            teacher: teacher, student: student,
             classifier: .init(heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut)),
             features: "\(ImageClassifier.featureCount) features of the run's classifier", seed: configuration.run.seed,
             notes: [
@@ -112,7 +121,7 @@ package struct ClassImageKind: PictureKind {
             .compactMap(\.self),
             dinov2: pretrained.student == nil
                 ? nil : .init(model: configuration.evaluate.features, distanceOfData: pretrained.data))
-        try stage.finish(result) { try [dataSheet(stage)] + (sampleSheet(of: source).map(stage.draw) ?? []) }
+        try stage.finish(result) { try [dataSheet(stage)] + sheets }
     }
 
     /// The first images of each class, for the report.

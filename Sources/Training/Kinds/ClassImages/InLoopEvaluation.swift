@@ -43,15 +43,15 @@ final class InLoopMeasurement {
 
     /// Returns the figures on rank 0 if a measurement is due, and otherwise nothing. `report` is called after each batch of
     /// images. Collective.
-    func figures(isLast: Bool, report: () -> Void) throws -> [(name: String, value: Double)] {
+    func figures(_ steps: StageSteps, isLast: Bool, report: () -> Void) throws -> [(name: String, value: Double)] {
         guard schedule.isDue(atCheckpointWith: stage.studentUpdates, isLast: isLast) else { return [] }
-        let configuration = ranks.configuration
+        let (configuration, student) = (ranks.configuration, try steps.result())
         let labels = requestedClasses(
             configuration.evaluate.inLoopImages, like: images.source.labels, classes: configuration.network.classes)
         let rows = try ranks.drawnRows(
             Condition(labels: labels), width: judge.generatedWidth, judge.describeGenerated,
             report: { _, _ in report() }
-        ) { stage.sampler.sample(stage.result, condition: $0, noise: $1) }
+        ) { stage.sampler.sample(student, condition: $0, noise: $1) }
         let generated = DescribedImages(labels: labels, rows: rows, judge: judge)
         let statistics = try dataStatistics ?? judge.describeData(images, ranks).statistics
         dataStatistics = statistics

@@ -56,9 +56,11 @@ struct Judge {
 
 extension Judge {
     /// The judge of a run whose classifier has been trained.
-    init(_ stage: ClassifierStage, heldOut: [Int], _ configuration: RunConfiguration) throws {
+    init(
+        _ classifier: ImageClassifier, _ weights: NetworkWeights, heldOut: [Int], _ configuration: RunConfiguration
+    ) throws {
         self.init(
-            classifier: stage.classifier, weights: stage.networks[0].optimizer.weights, heldOut: heldOut,
+            classifier: classifier, weights: weights, heldOut: heldOut,
             observables: ImageObservables(
                 channels: configuration.network.imageChannels, areLatents: !configuration.data.autoencoder.isEmpty),
             knowsClasses: configuration.network.conditional, pretrained: try PretrainedJudge(configuration))

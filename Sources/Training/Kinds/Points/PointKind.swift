@@ -60,7 +60,6 @@ package struct PointKind: DataKind {
         let data = try stage.images.source.examples(Array(0..<stage.images.source.count)).pixels
         let drawn = try stage.draw(
             Condition(labels: [Int](repeating: 0, count: Self.sets * setSize)), width: mixture.dimensions)
-        guard stage.isLead else { return }
 
         let modes = mixture.components.map {
             ModeCoverage.Mode(weight: $0.weight, centre: $0.mean, deviation: $0.variance.squareRoot())
@@ -75,15 +74,23 @@ package struct PointKind: DataKind {
                 networkCalls: networkCalls, coverage: ModeCoverage(of: points, modes: modes),
                 energyDistance: meanDistance { Array(points[$0 * setWidth..<($0 + 1) * setWidth]) })
         }
-        let result = PointResult(
-            student: measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls),
-            teacher: measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls),
-            teacherKind: configuration.distil.teacher.rawValue,
-            energyDistanceOfFreshData: meanDistance {
-                mixture.points(setSize, seed: configuration.run.seed, set: $0 + 1)
+        let tests = (
+            student: stage.ranks.test(0) {
+                measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
             },
+            teacher: stage.ranks.test(1) {
+                measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls)
+            },
+            fresh: stage.ranks.test(2) {
+                meanDistance { mixture.points(setSize, seed: configuration.run.seed, set: $0 + 1) }
+            }
+        )
+        let result = PointResult(
+            student: try tests.student.get(), teacher: try tests.teacher.get(),
+            teacherKind: configuration.distil.teacher.rawValue, energyDistanceOfFreshData: try tests.fresh.get(),
             modes: modes.count, points: Self.sets * setSize, dataPoints: data.count / mixture.dimensions,
             seed: configuration.run.seed)
+        guard stage.isLead else { return }
         try stage.finish(result) {
             // Each panel shows the same number of points, so that people can compare them.
             let panels = [data, drawn.teacher, drawn.student].map { Array($0.prefix(setSize * mixture.dimensions)) }

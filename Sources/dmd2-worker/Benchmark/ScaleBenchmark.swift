@@ -1,0 +1,145 @@
+package import DMDCommunication
+import DMDCoordination
+import DMDDiffusion
+import DMDKernels
+import DMDModels
+import DMDRuns
+import DMDTensors
+package import DMDTraining
+
+/// Takes the real steps of a rank in a launch on many machines, with a ``SimulatedLink`` in place of the other ranks.
+///
+/// The kernels either compute here, or are only traced and take the time that given rates say. Then a network of any size fits.
+package struct ScaleBenchmark {
+    /// One launch. Times are those of a cycle: RATIO critic updates and one student update.
+    package struct Row: Encodable, Sendable {
+        package let machines: Int, ranks: Int
+        package let cycle_seconds: Double
+        /// The time in which a rank adds up, updates, or waits for the link or for slower ranks.
+        package let lost_seconds: Double
+        /// The share of the cycle in which a rank computes its microbatches.
+        package let efficiency: Double
+        /// The operations that a machine does in a second, on average.
+        package let machine_tflops: Double
+        /// What a machine sends to others in a cycle.
+        package let sent_gigabytes: Double
+        /// The tensors and gradient buffers of a rank, without its copy for a checkpoint.
+        package let rank_mebibytes: Int
+    }
+
+    private let configuration: RunConfiguration
+    private let connection: Interconnect
+    private let cycles: Int
+    private let work: StepWork
+    private let rates: KernelRates?
+
+    /// `measured` has the speeds of a rank's kernels. Nil lets them compute.
+    package init(
+        _ configuration: RunConfiguration, _ connection: Interconnect, measured: KernelBenchmark.Measurement?,
+        cycles: Int
+    ) throws(LaunchForecastError) {
+        let work = StepWork(configuration)
+        (self.configuration, self.connection, self.cycles, self.work) = (configuration, connection, cycles, work)
+        rates = try measured.map { measured throws(LaunchForecastError) in try KernelRates(measured, for: work) }
+    }
+
+    /// What a rank has done, step by step.
+    private struct Record {
+        var seconds: [Double] = []
+        var passSeconds = 0.0
+        var sentBytes = 0, tensorBytes = 0
+    }
+
+    /// Traps: if there are more ranks than microbatches.
+    package func run(machines: Int) throws -> Row {
+        let (ranks, settings) = (machines * connection.ranksPerNode, configuration.distil)
+        let tree = MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks)
+        // The last rank has the most microbatches. Those of a step train different calls of the student, which take different
+        // times. So the ranks before it are simulated too, until all calls occur. A step ends with the slowest.
+        let own = tree.microbatches(of: ranks - 1).count
+        let kinds = settings.meanRolloutCalls > 0 ? (settings.studentSigmas.count + own - 1) / own : 1
+        let simulated = (0..<ranks).suffix(kinds)
+        let records = try simulated.map { try record(rank: $0, of: ranks) }
+        let seconds = records[0].seconds.indices.reduce(0) { sum, step in
+            sum + (records.map { $0.seconds[step] }.max() ?? 0)
+        }
+        let perMicrobatch =
+            records.reduce(0) { $0 + $1.passSeconds } / Double(simulated.map(tree.microbatches(of:)).joined().count)
+        let (cycle, passes) = (
+            seconds / Double(cycles), perMicrobatch * Double(settings.microbatches) / Double(ranks * cycles)
+        )
+        return Row(
+            machines: machines, ranks: ranks, cycle_seconds: cycle, lost_seconds: cycle - passes,
+            efficiency: passes / cycle, machine_tflops: work.operationsPerCycle / cycle / Double(machines) / 1e12,
+            sent_gigabytes: Double(records[0].sentBytes * connection.ranksPerNode) / Double(cycles) / 1e9,
+            rank_mebibytes: (records.map(\.tensorBytes).max() ?? 0) >> 20)
+    }
+
+    private func record(rank: Int, of ranks: Int) throws -> Record {
+        guard let rates else {
+            ThreadPool.configure(threadCount: configuration.launch.threadsPerRank)
+            StoragePool.releaseUnused()
+            return try record(SimulatedLink(rank: rank, of: ranks, connection, clock: WallClock()))
+        }
+        let clock = VirtualClock()
+        var (result, known) = (Record(), [KernelCall: Double]())
+        _ = try DryRun.calls {
+            try KernelCall.observing { call in
+                let seconds = known[call] ?? rates.seconds(call)
+                known[call] = seconds
+                clock.seconds += seconds
+            } _: {
+                result = try record(SimulatedLink(rank: rank, of: ranks, connection, clock: clock))
+            }
+        }
+        return result
+    }
+
+    private func record(_ link: SimulatedLink) throws -> Record {
+        let (training, ratio) = (CycleBenchmark(configuration, cycles: cycles), configuration.distil.ratio.typical)
+        let stage = try training.makeStage(
+            training.teacherWeights(Denoiser(configuration.network)), configuration.precision, link: link)
+        let steps = StageSteps(stage, configuration.launch.reduction, link: link)
+        func kind(_ step: Int) -> StepKind { step.isMultiple(of: ratio) ? .criticAndStudent : .criticOnly }
+        // The first step also packs the teacher and fills the pool.
+        _ = try steps.take(0, kind(0), next: kind(1))
+        let (sent, spent) = (link.sentByteCount, steps.reduction.agenda.seconds)
+        var record = Record()
+        for step in 1...ratio * cycles {
+            let start = link.clock.seconds
+            _ = try steps.take(step, kind(step), next: kind(step + 1))
+            record.seconds.append(link.clock.seconds - start)
+        }
+        record.passSeconds = record.seconds.reduce(0, +) - (steps.reduction.agenda.seconds - spent)
+        record.sentBytes = link.sentByteCount - sent
+        record.tensorBytes = StoragePool.allocatedByteCount + steps.reduction.buffers.byteCount
+        return record
+    }
+}
+
+extension KernelBenchmark.Measurement {
+    /// The rates of one of `ranks` on a machine that only its data describe. Products run at `gigaflops`, and all other kernels
+    /// at the speed of the memory.
+    package init(
+        _ configuration: RunConfiguration, gigaflops: Double, gigabytesPerSecond: Double, sharedBy ranks: Int
+    ) {
+        let products: Set<Kernel> = [
+            .convolutionForward, .convolutionBackwardData, .convolutionBackwardWeights, .attentionForward,
+            .attentionBackward, .matrixProduct,
+        ]
+        self.init(
+            threads: configuration.launch.threadsPerRank,
+            batch: configuration.distil.batch / configuration.distil.microbatches,
+            peak: MachinePeak(
+                float32_gflops: gigaflops, bfloat16_gflops: gigaflops, bfloat16_source: "given",
+                memory_gigabytes_per_second: gigabytesPerSecond),
+            kernels: Kernel.allCases.map { kernel in
+                let isProduct = products.contains(kernel)
+                return KernelBenchmark.Row(
+                    kernel: kernel.rawValue, shape: "", precision: "", milliseconds: 0,
+                    rate: (isProduct ? gigaflops : gigabytesPerSecond) / Double(ranks),
+                    unit: isProduct ? "GFLOP/s" : "GB/s", share_of_peak: 1, kernel_side: nil, inputs: nil, outputs: nil,
+                    side: nil)
+            }, passes: nil)
+    }
+}
