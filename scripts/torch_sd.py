@@ -19,6 +19,7 @@ parser.add_argument("--threads", type=int, default=os.cpu_count())
 parser.add_argument("--repeats", type=int, default=3)
 parser.add_argument("--compile", action="store_true")
 parser.add_argument("--channels-last", action="store_true")
+parser.add_argument("--openvino", action="store_true", help="for forward: OpenVINO's time; the memory includes PyTorch's")
 arguments = parser.parse_args()
 
 import torch
@@ -37,6 +38,9 @@ XL = dict(
     projection_class_embeddings_input_dim=2816)
 TFLOP = {"forward": 0.803, "train": 3 * 0.803, "lora": 2 * 0.803, "decode": 2.515, "sdxl": 6.761}
 
+if arguments.openvino:
+    # OpenVINO rounds by itself.
+    torch.set_default_dtype(torch.float32)
 if arguments.case == "decode":
     network = AutoencoderKL(
         block_out_channels=(128, 256, 512, 512), layers_per_block=2, latent_channels=4,
@@ -61,6 +65,24 @@ if arguments.channels_last:
     network, latents = network.to(memory_format=torch.channels_last), latents.to(memory_format=torch.channels_last)
 if arguments.compile:
     network = torch.compile(network)
+if arguments.openvino:
+    import openvino
+
+    class Plain(torch.nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.network = network
+
+        def forward(self, *inputs):
+            return self.network(*inputs, return_dict=False)[0]
+
+    inputs = (latents, torch.tensor([999]), text)
+    with torch.no_grad():
+        model = openvino.convert_model(Plain(), example_input=inputs, input=[value.shape for value in inputs])
+    compiled = openvino.Core().compile_model(model, "CPU", {
+        "INFERENCE_NUM_THREADS": arguments.threads, "ENABLE_HYPER_THREADING": True,
+        "INFERENCE_PRECISION_HINT": {"float32": "f32", "bfloat16": "bf16"}[arguments.precision]})
+    call = lambda: compiled([value.numpy() for value in inputs])
 
 def once():
     if arguments.case in ("train", "lora"):
@@ -78,6 +100,7 @@ for _ in range(arguments.repeats):
 median = statistics.median(seconds)
 print(json.dumps({
     "case": arguments.case, "precision": arguments.precision, "threads": arguments.threads,
-    "compiled": arguments.compile, "channels_last": arguments.channels_last, "seconds": round(median, 3),
+    "openvino": arguments.openvino, "compiled": arguments.compile,
+    "channels_last": arguments.channels_last, "seconds": round(median, 3),
     "tflops_per_second": round(TFLOP[arguments.case] / median, 3),
     "peak_mib": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024}))

@@ -4,7 +4,7 @@ import DMDDevices
 import Synchronization
 
 /// The sizes of a two-dimensional convolution over square kernels. Images are NHWC, weights OIHW.
-package struct ConvolutionShape: Hashable, Sendable {
+package struct ConvolutionShape: Hashable, Sendable, Codable {
     /// Samples, input height and width, input and output channels.
     package let samples: Int, height: Int, width: Int, inputChannels: Int, outputChannels: Int
     /// Kernel size, distance between outputs, rows and columns of zeros before the image and behind it.
@@ -27,6 +27,35 @@ package struct ConvolutionShape: Hashable, Sendable {
     package var outputWidth: Int { (width + (padsColumns ? padding + endPadding : 0) - kernel) / stride + 1 }
 }
 
+/// The ways to compute a convolution. They round differently.
+package enum ConvolutionMethod: String, CaseIterable, Codable, Sendable {
+    /// oneDNN's.
+    case direct
+    /// ``WinogradConvolution``, for all three passes.
+    case winograd
+    /// ``LeanWinogradConvolution``. With few tiles, oneDNN computes the gradient of the weights.
+    case leanWinograd
+
+    /// The method that is usually fastest.
+    ///
+    /// Winograd's transformed weights are four times as large as the weights, and each block of 4 x 4 tiles reads them all. If
+    /// they are in a near cache, this costs little, and few tiles are enough to save time. From further away it costs
+    /// more than it saves, unless there are many tiles. Wide layers then transform them on the way, if oneDNN has only float32
+    /// to compete with.
+    package init(usualFor shape: ConvolutionShape, _ type: ElementType) {
+        self = .direct
+        guard let winograd = WinogradConvolution(shape), winograd.tileCount >= 16 else { return }
+        // With AVX-512, these are the floats that fit into a core's second-level cache of 1 MiB. Products with narrower
+        // vectors are slower, so for them the shared cache is fast enough.
+        let nearCount = shim_vectors_in_registers() > 16 ? 1 << 18 : WinogradConvolution.sharedWeightsFloats
+        if winograd.hasManyTiles || winograd.transformedWeightsCount <= nearCount {
+            self = .winograd
+        } else if type == .float32, min(shape.inputChannels, shape.outputChannels) >= 640 {
+            self = .leanWinograd
+        }
+    }
+}
+
 /// A convolution of one shape and one type of image. It uses our own code (Winograd's algorithm,
 /// ``PointwiseGradient``) if that applies, and otherwise oneDNN. Each has its own layout of the weights. Packing into it
 /// is a separate call, so that weights that do not change are packed once.
@@ -44,32 +73,46 @@ package final class Convolution {
         let shape: ConvolutionShape
         let image: ElementType
         let result: ElementType
+        var method: ConvolutionMethod?
     }
     private struct Cache: ~Copyable {
         var plans: [Key: Convolution] = [:]
+        var chosen: [Key: ConvolutionMethod] = [:]
     }
     private static let cache = Mutex(Cache())
 
     /// The primitives for `shape`, made at the first call.
     ///
     /// `image` is the type of the image, its gradient and the result's gradient. `result` is the type of the result, by
-    /// default the same.
+    /// default the same. Without a `method`, it is the chosen or the usual one. Shapes that it does not support are direct.
     package static func plan(
-        _ shape: ConvolutionShape, image: ElementType = .float32, result: ElementType? = nil
+        _ shape: ConvolutionShape, image: ElementType = .float32, result: ElementType? = nil,
+        method: ConvolutionMethod? = nil
     ) -> Convolution {
-        let key = Key(shape: shape, image: image, result: result ?? image)
+        let key = Key(shape: shape, image: image, result: result ?? image, method: method)
         return cache.withLock { cache in
             if let plan = cache.plans[key] { return plan }
-            let plan = Convolution(key)
+            let plan = Convolution(key, method ?? cache.chosen[key] ?? ConvolutionMethod(usualFor: shape, image))
             cache.plans[key] = plan
             return plan
+        }
+    }
+
+    /// From now on, the whole process computes a shape by this method.
+    package static func choose(_ method: ConvolutionMethod, for shape: ConvolutionShape, _ type: ElementType) {
+        let key = Key(shape: shape, image: type, result: type)
+        cache.withLock { cache in
+            cache.chosen[key] = method
+            cache.plans[key] = nil
         }
     }
 
     private let lock = Mutex(())
     private let key: Key
     private let winograd: WinogradConvolution?
-    private let pointwise: PointwiseGradient?
+    private let lean: LeanWinogradConvolution?
+    /// What computes the gradient of the weights, if oneDNN does not.
+    private let winogradGradient: WinogradConvolution?, pointwise: PointwiseGradient?
     private lazy var layouts = Layouts(key.shape, image: key.image, result: key.result)
     private lazy var forwardDescription = PrimitiveDescription(forward: layouts, adds: false)
     private lazy var forwardPass = ForwardPass(forwardDescription, layouts)
@@ -81,15 +124,18 @@ package final class Convolution {
     private lazy var repacking = Packing(
         packing(.backward).target, from: forwardPass.packing.target, swapsChannels: transposedPass != nil)
 
-    private init(_ key: Key) {
+    private init(_ key: Key, _ method: ConvolutionMethod) {
         self.key = key
-        winograd = key.image == key.result ? WinogradConvolution(worthwhileFor: key.shape) : nil
+        winograd = method == .winograd && key.image == key.result ? WinogradConvolution(key.shape) : nil
+        lean = method == .leanWinograd && key.image == key.result ? LeanWinogradConvolution(key.shape) : nil
+        winogradGradient = winograd ?? lean.flatMap { $0.winograd.hasManyTiles ? $0.winograd : nil }
         pointwise = key.image == .float32 ? PointwiseGradient(key.shape) : nil
     }
 
     /// The layout of packed weights. Plans can share packed weights if their layouts are equal.
     package func packedLayout(_ direction: PackedLayout.Direction) -> PackedLayout {
         if let winograd { return PackedLayout(transformed: winograd.transformedWeightsCount, direction) }
+        if let lean { return PackedLayout(transformed: lean.weightsCount, direction) }
         if KernelCall.areTraced { return PackedLayout(estimatedBytes: estimatedByteCount(key.image), direction) }
         return lock.withLock { _ in
             let layout = packing(direction).layout
@@ -112,6 +158,8 @@ package final class Convolution {
         } computed: {
             if let winograd {
                 winograd.transform(weights, direction, into: floats(packed))
+            } else if let lean {
+                lean.pack(weights, direction, into: floats(packed))
             } else {
                 lock.withLock { _ in packing(direction)(weights, into: packed) }
             }
@@ -128,7 +176,11 @@ package final class Convolution {
             memory in
             memory.pack(memory.weights(packedInto: forward), into: packed)
         } computed: {
-            lock.withLock { _ in repacking(forward, into: packed) }
+            if let lean {
+                lean.repack(floats(forward), into: floats(packed))
+            } else {
+                lock.withLock { _ in repacking(forward, into: packed) }
+            }
         }
     }
 
@@ -146,6 +198,8 @@ package final class Convolution {
         } computed: {
             if let winograd {
                 winograd.forward(x, weights: floats(packed), bias: bias, into: result, addsToResult: addsToResult)
+            } else if let lean {
+                lean.convolve(x, .forward, weights: floats(packed), bias: bias, into: result, adds: addsToResult)
             } else {
                 lock.withLock { _ in (addsToResult ? addingForwardPass : forwardPass).run(x, packed, bias, result) }
             }
@@ -162,6 +216,8 @@ package final class Convolution {
         } computed: {
             if let winograd {
                 winograd.backwardData(gradient, weights: floats(packed), into: result)
+            } else if let lean {
+                lean.convolve(gradient, .backward, weights: floats(packed), bias: nil, into: result, adds: false)
             } else {
                 lock.withLock { _ in
                     guard let transposedPass else { return dataPass.run(gradient, packed, result) }
@@ -173,7 +229,7 @@ package final class Convolution {
 
     /// The floats of scratch memory that ``backwardWeights(_:gradient:weights:bias:scratch:)`` needs.
     package var gradientScratchCount: Int {
-        if winograd != nil || pointwise != nil { return 0 }
+        if winogradGradient != nil || pointwise != nil { return 0 }
         if KernelCall.areTraced { return estimatedByteCount(.float32) / 4 + key.shape.outputChannels }
         return lock.withLock { _ in weightsPass.scratchCount }
     }
@@ -191,8 +247,8 @@ package final class Convolution {
                 memory.add(gradient.convert(.float32).reduce(.add, over: [0, 1, 2]), to: biasGradient)
             }
         } computed: {
-            if let winograd {
-                winograd.backwardWeights(x, gradient: gradient, weights: weights, bias: biasGradient)
+            if let winogradGradient {
+                winogradGradient.backwardWeights(x, gradient: gradient, weights: weights, bias: biasGradient)
             } else if let pointwise {
                 pointwise.add(x.floats, gradient: gradient.floats, weights: weights, bias: biasGradient)
             } else {
@@ -212,26 +268,6 @@ package final class Convolution {
         let shape = key.shape
         return filled(shape.inputChannels) * filled(shape.outputChannels) * shape.kernel * shape.kernel * type.byteCount
     }
-}
-
-extension WinogradConvolution {
-    /// Nil if the algorithm does not support the shape, or is not faster than a direct convolution.
-    ///
-    /// The transformed weights are four times as large as the weights, and each block of 4 x 4 tiles reads them all. If
-    /// they are in a near cache, this costs little, and few tiles are enough to save time. From further away it costs
-    /// more than it saves, unless there are many tiles.
-    fileprivate init?(worthwhileFor shape: ConvolutionShape) {
-        self.init(shape)
-        let tiles = shape.samples * ((shape.height + 3) / 4) * ((shape.width + 3) / 4)
-        let areNear = transformedWeightsCount <= Self.nearWeightsFloats
-        guard tiles >= (areNear ? Self.fewestTilesNear : Self.fewestTiles) else { return nil }
-    }
-
-    /// With AVX-512, these are the floats that fit into a core's second-level cache of 1 MiB. Products with narrower
-    /// vectors are slower, so for them the shared cache is fast enough.
-    private static var nearWeightsFloats: Int { shim_vectors_in_registers() > 16 ? 1 << 18 : sharedWeightsFloats }
-    private static let fewestTilesNear = 16
-    private static let fewestTiles = 128
 }
 
 package struct PackedLayout: Hashable, Sendable {
@@ -256,7 +292,7 @@ package struct PackedLayout: Hashable, Sendable {
     /// The size, padding included.
     package let byteCount: Int
 
-    /// Winograd's transform of the weights, which has `floats` floats.
+    /// The weights for Winograd's algorithm, which have `floats` floats. Its two methods differ in this number.
     init(transformed floats: Int, _ direction: Direction) {
         (kind, byteCount) = (.transformed(direction), 4 * floats)
     }

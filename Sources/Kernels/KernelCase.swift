@@ -23,9 +23,10 @@ package struct KernelCase {
 extension KernelCase {
     /// The passes of a convolution, and the packing of its weights.
     package static func convolution(
-        _ shape: ConvolutionShape, _ type: ElementType, addsToResult: Bool = false, _ new: NewArray
+        _ shape: ConvolutionShape, _ type: ElementType, addsToResult: Bool = false, method: ConvolutionMethod? = nil,
+        _ new: NewArray
     ) -> [KernelCase] {
-        let plan = Convolution.plan(shape, image: type)
+        let plan = Convolution.plan(shape, image: type, method: method)
         let (imageCount, resultCount) = (shape.imageSizes.reduce(1, *), shape.resultSizes.reduce(1, *))
         let weightCount = shape.weightSizes.reduce(1, *)
         let (x, y) = (new(imageCount, type), new(resultCount, type))

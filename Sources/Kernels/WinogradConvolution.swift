@@ -12,7 +12,7 @@
 ///
 /// Threading: as for the regions of the pool. Each thread has its own scratch memory.
 package struct WinogradConvolution: Sendable {
-    private let shape: ConvolutionShape
+    let shape: ConvolutionShape
     private let tileRows: Int, tileColumns: Int
 
     /// True if the algorithm can compute convolutions of this shape.
@@ -29,7 +29,10 @@ package struct WinogradConvolution: Sendable {
         tileColumns = (shape.width + 3) / 4
     }
 
-    private var tileCount: Int { shape.samples * tileRows * tileColumns }
+    var tileCount: Int { shape.samples * tileRows * tileColumns }
+
+    /// True if the tiles save more time than it takes to move transformed weights through the memory.
+    var hasManyTiles: Bool { tileCount >= 128 }
 
     /// The floats of the transformed weights, the same for both directions.
     package var transformedWeightsCount: Int {
@@ -349,7 +352,7 @@ extension WinogradConvolution {
 
     /// Writes Bᵀ d B of one tile as row `row` of each point's matrix.
     @inline(never)
-    private func transformInput<Element: VectorElement>(
+    func transformInput<Element: VectorElement>(
         _ image: UnsafePointer<Element>, channels: Int, _ tile: Int, zeros: UnsafePointer<Element>,
         into result: UnsafeMutablePointer<Float>, row: Int, panels: Panels, stride: Int,
         half: UnsafeMutablePointer<Float>
@@ -417,7 +420,7 @@ extension WinogradConvolution {
 
     /// Writes Aᵀ m A plus `summand` to one tile of the image, its first channel at `image`.
     @inline(never)
-    private func transformOutput<Element: VectorElement>(
+    func transformOutput<Element: VectorElement>(
         _ products: UnsafePointer<Float>, stride: Int, _ tile: Int, _ summand: Lanes,
         into image: UnsafeMutablePointer<Element>, channels: Int, adds: Bool, half: UnsafeMutablePointer<Float>
     ) {
@@ -448,7 +451,7 @@ extension WinogradConvolution {
     }
 
     /// `count` zeros in scratch memory. Tiles read them beyond the edge of the image.
-    private func zeros<Element: VectorElement>(
+    func zeros<Element: VectorElement>(
         _: Element.Type, _ count: Int, at memory: UnsafeMutablePointer<Float>
     ) -> UnsafePointer<Element> {
         memory.update(repeating: 0, count: count)

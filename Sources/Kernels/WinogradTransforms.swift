@@ -83,6 +83,13 @@ enum WinogradTransforms {
         return (g.0, fused(a, g.1, evenA), fused(-a, g.1, evenA), fused(b, g.1, evenB), fused(-b, g.1, evenB), g.2)
     }
 
+    /// A row of G, with its scale.
+    static func weightFactors(_ index: Int) -> (Float, Float, Float) {
+        guard index < 5 else { return (0, 0, 1) }
+        let point = [0, a, -a, b, -b][index]
+        return (scale(index), scale(index) * point, scale(index) * point * point)
+    }
+
     /// Gᵀ m without its scale: the gradients of three weights from the products at the points.
     @inline(always)
     static func weightsGradient(_ m: Six) -> Three {

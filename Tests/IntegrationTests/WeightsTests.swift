@@ -35,6 +35,28 @@ extension ProgramTests {
             #expect(outcome.weights == reference)
         }
 
+        @Test("Kernels that were chosen by measurement belong to the run: any number of ranks computes with them")
+        func measuredKernels() async throws {
+            func arguments(_ sandbox: Sandbox) -> [String] {
+                Self.arguments + ["--set", "launch.measuresKernels=true", "--set", "run.folder=\(sandbox.runFolder)"]
+            }
+            let (first, second) = (try Sandbox(), try Sandbox())
+            let measured = try await first.runWorkers(ranks: 2, arguments(first))
+            let choices = try String(contentsOfFile: "\(first.runFolder)/kernels.json", encoding: .utf8)
+            #expect(measured.exitCode == 0 && choices.contains("leanWinograd"), "\(measured.errors)")
+            // These methods are not the usual ones for so small a network.
+            let lean = choices.replacing(/"method" : "\w+"/, with: #""method" : "leanWinograd""#)
+            var weights: [[String]] = []
+            for (sandbox, ranks) in [(first, 1), (second, 3)] {
+                try? FileManager.default.removeItem(atPath: sandbox.runFolder)
+                try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
+                try lean.write(toFile: "\(sandbox.runFolder)/kernels.json", atomically: true, encoding: .utf8)
+                weights.append(try await sandbox.runWorkers(ranks: ranks, arguments(sandbox)).weights)
+            }
+            #expect(weights[0].count == 2 && weights[1] == weights[0])
+            #expect(try weights[0] != (await Self.undisturbed.value))
+        }
+
         @Test("A run goes on to its end even if nobody reads its output any more")
         func closedPipe() async throws {
             let sandbox = try Sandbox()

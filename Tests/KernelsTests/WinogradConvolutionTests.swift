@@ -64,6 +64,27 @@ private func relativeError(_ actual: [Float], _ expected: [Double]) -> Double {
         #expect(relativeError(actual.biasGradient, expected.biasGradient.map { $0 + 1 }) < 2e-6)
     }
 
+    @Test(
+        "So does the one that transforms its weights on the way, also with weights that it has packed twice",
+        arguments: shapes + [shape(4, 4, 144, 80)])
+    func lean(shape: ConvolutionShape) {
+        let (data, plan) = (ConvolutionData(shape), Convolution.plan(shape, method: .leanWinograd))
+        let expected = PlainConvolution(shape, data)
+        #expect(plan.packedLayout(.forward).byteCount == 4 * data.weights.count)
+        var (forward, backward, repacked) = (data.weights, data.weights, data.weights)
+        plan.pack(data.weights, .forward, into: &forward)
+        plan.pack(data.weights, .backward, into: &backward)
+        plan.repack(&forward, into: &repacked)
+        #expect(repacked == backward)
+        let (x, gradient) = (Activations(data.x), Activations(data.gradient))
+        let (y, dx) = (Activations(data.gradient.map { _ in 1 }), Activations(unwritten: data.x.count, as: .float32))
+        plan.forward(x.pointer, packed: &forward, bias: data.bias, into: y.pointer, addsToResult: true)
+        plan.backwardData(gradient.pointer, packed: &backward, into: dx.pointer)
+        #expect(relativeError(y.values, expected.output.map { $0 + 1 }) < 2e-6)
+        #expect(relativeError(dx.values, expected.imageGradient) < 2e-6)
+        withExtendedLifetime((x, gradient)) {}
+    }
+
     @Test("In bfloat16 only the images are rounded", arguments: [shapes[2], shapes[7]])
     func bfloat16(shape: ConvolutionShape) throws {
         let data = ConvolutionData(shape)

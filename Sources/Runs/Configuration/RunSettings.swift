@@ -71,7 +71,11 @@ package struct RunSettings: ConfigurationFile {
         ]) + [
             ConfigurationKey(
                 "launch.reduction", \.launch.reduction, .any,
-                "how gradients are summed: stable = bitwise identical at any number of ranks; fast = MPI's all-reduce")
+                "how gradients are summed: stable = bitwise identical at any number of ranks; fast = MPI's all-reduce"),
+            ConfigurationKey(
+                "launch.measuresKernels", \.launch.measuresKernels, .any,
+                "true = at the first start, time the methods for each 3x3 convolution, and record the fastest in kernels.json; "
+                    + "two runs may then differ in rounding"),
         ]
 
     private static let coordinatorKeys = changeable([
@@ -185,6 +189,7 @@ package struct LaunchConfiguration: Sendable, Equatable {
     package var device = "cpu"
     package var deviceMemoryShare = 0.9
     package var reduction = ReductionMode.stable
+    package var measuresKernels = false
 
     package init() {}
 

@@ -44,6 +44,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var texts: String { path + "/texts" }
     /// The shape of the networks.
     package var network: String { path + "/network.json" }
+    /// The methods of the convolutions, if they were chosen by measurement.
+    package var kernels: String { path + "/kernels.json" }
     /// Copies of the files that describe the detector and hold the autoencoder, if the run names such files.
     package var calorimeter: String { path + "/calorimeter.xml" }
     package var autoencoder: String { path + "/autoencoder.safetensors" }
