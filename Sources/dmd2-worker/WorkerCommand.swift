@@ -68,7 +68,7 @@ struct WorkerCommand: ParsableCommand {
         }
         NetworkDevice.endProcess = fail
         do {
-            try KernelChoices.apply(configuration, communicator)
+            try KernelChoices.apply(configuration, communicator, control)
             let ending = try makeWorker(configuration, communicator, control).run()
             try communicator.finish()
             // A coordinator asked for the stop itself. It would take any exit code but 0 for a failure.

@@ -57,7 +57,7 @@ extension RunControl {
     }
 
     /// Shows one line to the person who started the run, and writes it to the journal.
-    func notice(_ text: String) throws(ControlError) { try tell(.notice(text: WorkerMessage.cut(text))) }
+    package func notice(_ text: String) throws(ControlError) { try tell(.notice(text: WorkerMessage.cut(text))) }
 
     /// Completes a stage after this many steps.
     package func stageFinished(_ stage: String, step: Int) throws(ControlError) {

@@ -44,11 +44,11 @@ package struct SampleWriter {
     /// Makes the pictures of a sheet. All sheets of a run start from the same noise, so that people can compare them.
     ///
     /// `batch` is the number of images at a time: with many classes, all at once would need far more memory than training.
-    /// Each rank draws and decodes some batches. Collective. Only rank 0 gets pictures, or the reason why a rank could not
-    /// decode its own.
+    /// Each rank draws and decodes some batches. Collective. Only rank 0 gets pictures. If a rank cannot decode its own, that
+    /// rank and rank 0 get the failure.
     func pictures(
         _ sheet: SampleSheet, batch: Int, _ ranks: SharedWork, _ generate: BatchedDrawing.Generator
-    ) throws -> Result<Tensor, Undecoded> {
+    ) throws -> Result<Tensor, any Error> {
         let (denoiser, communicator) = (Denoiser(configuration.network), ranks.communicator)
         let drawing = BatchedDrawing(denoiser, seed: configuration.run.seed, purpose: .gridNoise, batch: batch)
         let (count, batches) = (sheet.rows.count, (sheet.rows.count + batch - 1) / batch)
@@ -60,18 +60,22 @@ package struct SampleWriter {
         let images = stride(from: own.lowerBound, to: own.upperBound, by: batch).flatMap {
             drawing.images($0..<min($0 + batch, own.upperBound), of: sheet.condition, generate).elements
         }
-        var (pictures, failure) = (Tensor(images, denoiser.shape(own.count)), "")
-        do { if !own.isEmpty { pictures = try kind.pictures(of: pictures) } } catch { failure = "\(error)" }
+        let latents = Tensor(images, denoiser.shape(own.count))
+        let decoded = Result { own.isEmpty ? latents : try kind.pictures(of: latents) }
+        var (pictures, reason) = (latents, "")
+        do { pictures = try decoded.get() } catch { reason = "rank \(communicator.rank): \(error)" }
         let bytes = try communicator.gather(withExtendedLifetime(pictures) { Array(UnsafeRawBufferPointer($0.buffer)) })
-        if let reason = try communicator.gather(Array(failure.utf8)).first(where: { !$0.isEmpty }) {
-            return .failure(Undecoded(description: String(decoding: reason, as: UTF8.self)))
+        let reasons = try communicator.gather(Array(reason.utf8))
+        guard reason.isEmpty else { return decoded }
+        if let other = reasons.first(where: { !$0.isEmpty }) {
+            return .failure(Undecoded(description: String(decoding: other, as: UTF8.self)))
         }
         let all = bytes.flatMap { $0.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) } }
         return .success(Tensor(all, Shape([communicator.rank == 0 ? count : 0] + pictures.shape.list.dropFirst())))
     }
 
-    /// The reason why samples have not become pictures.
-    struct Undecoded: ErrorWithExitStatus, CustomStringConvertible {
+    /// The reason why another rank's samples have not become pictures.
+    private struct Undecoded: ErrorWithExitStatus, CustomStringConvertible {
         let description: String
         var exitStatus: ExitStatus { .badData }
     }

@@ -80,21 +80,32 @@ package struct KernelChoices: Codable, Equatable, Sendable {
 
     /// Lets this process compute with the run's choices, if `launch.measuresKernels` asks for them. Rank 0 reads them, or
     /// measures and records them. Collective.
-    static func apply(_ configuration: RunConfiguration, _ communicator: any Communicator) throws {
+    static func apply(_ configuration: RunConfiguration, _ communicator: any Communicator, _ control: any ControlLink)
+        throws
+    {
         guard configuration.launch.measuresKernels, configuration.launch.deviceChoice.isOwnKernels else { return }
         let path = RunFolderLayout(configuration.run.folder).kernels
         var bytes: [UInt8] = []
-        if communicator.rank == 0 {
+        if let lead = control.lead {
             if !FileManager.default.fileExists(atPath: path) {
                 let encoder = JSONEncoder()
                 encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-                try AtomicFile.write(Array(encoder.encode(KernelChoices(measuring: configuration))), to: path)
+                let measured = KernelChoices(measuring: configuration)
+                try AtomicFile.write(Array(encoder.encode(measured)), to: path)
+                let unusual = measured.convolutions.count {
+                    $0.method != ConvolutionMethod(usualFor: $0.shape, $0.precision)
+                }
+                try lead.notice(
+                    "measured \(counted(measured.convolutions.count, "convolution")), and chose another method than the "
+                        + "usual one for \(unusual): \(path)")
             }
             bytes = Array(FileManager.default.contents(atPath: path) ?? Data())
         }
         let message = Data(try communicator.broadcast(message: bytes, from: 0))
         guard let choices = try? JSONDecoder().decode(KernelChoices.self, from: message) else {
-            throw CommandFailure(.badData, "cannot read \(path): remove it, and the next start measures again")
+            throw CommandFailure(
+                .badData, "\(path) is damaged: restore it, or remove it to measure again, which may change the rounding"
+            )
         }
         for row in choices.convolutions { Convolution.choose(row.method, for: row.shape, row.precision) }
     }

@@ -104,7 +104,7 @@ package struct GanWeightCalibration {
                 tried, denoiser: denoiser, trained: teacher.weights,
                 teacher: FrozenTeacher(settings, denoiser: denoiser, trained: teacher.weights),
                 precision: configuration.precision.onThisProcessor, classes: configuration.network.classes,
-                images: images, seed: seed)
+                images: images, seed: seed, owner: configuration.owner(rank: 0, of: 1))
             let number = rounds.count + 1
             let round = try measure(stage, weight: weight, steps: steps) { step in
                 report(

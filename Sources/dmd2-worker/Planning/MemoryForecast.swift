@@ -113,7 +113,7 @@ package struct MemoryShortage: ErrorWithExitStatus, Sendable, Equatable, CustomS
 
     package var description: String {
         "\(ranks) ranks of about \(rankBytes >> 20) MiB each need \(ranks * rankBytes >> 20) MiB, but the machine has "
-            + "\(machineBytes >> 20) MiB: use fewer ranks, smaller microbatches (a smaller batch or more microbatches) or bfloat16; "
+            + "\(machineBytes >> 20) MiB: use fewer ranks on it, more machines, smaller microbatches (a smaller batch or more microbatches) or bfloat16; "
             + "if the machine has more, set launch.memoryGiB"
     }
 }

@@ -29,7 +29,7 @@ struct PlanCommand: ParsableCommand {
         help: "Numbers of ranks to compare, such as 1,2,4. Default: powers of two, and launch.ranks.")
     var ranks: String?
 
-    @Option(help: "Ranks on each machine. Default: as many as fit its cores.")
+    @Option(help: "Ranks on each machine. Default: as many as fit its cores, and 1 with --tflops.")
     var ranksPerNode: Int?
 
     @Option(help: "Cores of each machine. Default: the cores of this one.")
@@ -81,7 +81,7 @@ struct PlanCommand: ParsableCommand {
         let threads = configuration.launch.threadsPerRank
         // A described machine has the cores for its ranks.
         let cores = self.cores ?? (cluster.tflops == nil ? ThisMachine.coreCount : threads * (ranksPerNode ?? 1))
-        let together = ranksPerNode ?? max(1, cores / threads)
+        let together = ranksPerNode ?? (cluster.tflops == nil ? max(1, cores / threads) : 1)
         let measured =
             try cluster.describedRates(configuration, ranksPerNode: together) ?? measuredKernels(configuration)
         ThreadPool.configure(threadCount: measured.threads)
@@ -109,16 +109,19 @@ struct PlanCommand: ParsableCommand {
 
     /// The launches to forecast; none may have more ranks than a stage has microbatches.
     private func rankCounts(_ configuration: RunConfiguration) throws -> [Int] {
-        let (plan, settings) = (StagePlan(configuration), configuration)
-        let most = min(
-            settings.distil.microbatches, plan.contains(.teacher) ? settings.teacher.microbatches : .max,
-            plan.contains(.classifier) ? settings.classifier.microbatches : .max)
+        let plan = StagePlan(configuration)
+        let limits = [
+            (stage: RunStage.teacher, microbatches: configuration.teacher.microbatches),
+            (.classifier, configuration.classifier.microbatches), (.distil, configuration.distil.microbatches),
+        ].filter { plan.contains($0.stage) }
+        let most = limits.map(\.microbatches).min() ?? 1
         if let counts = ranks.flatMap(CountList.init)?.counts {
             if let count = counts.first(where: { $0 > most }) {
                 throw CommandFailure(
                     .usage,
                     "\(count) ranks are more than the \(most) microbatches of a batch: use fewer ranks, or raise "
-                        + "the microbatches of each stage")
+                        + limits.filter { $0.microbatches < count }.map { "\($0.stage.rawValue).microbatches" }
+                        .joined(separator: ", "))
             }
             return counts
         }
@@ -174,14 +177,15 @@ struct PlanCommand: ParsableCommand {
                 "batch",
                 "\(forecast.batch) images in \(forecast.microbatches) microbatches, \(forecast.reduction) reduction"
             ),
-            ("rank", "\(forecast.threads) threads"),
+            ("rank", counted(forecast.threads, "thread")),
             (
                 "node",
-                "\(forecast.ranks_per_node) ranks, \(forecast.node_cores) cores, \(machine > 0 ? "\(machine) MiB" : "unknown memory"), "
+                "\(counted(forecast.ranks_per_node, "rank")), \(counted(forecast.node_cores, "core")), \(machine > 0 ? "\(machine) MiB" : "unknown memory"), "
                     + "link \(NumberText.figure(cluster.linkGbit)) Gbit/s, \(NumberText.figure(cluster.latencyUs)) us"
+                    + cluster.machineText
             ),
         ]
-        let uses = forecast.memory.map { part in
+        let uses = forecast.memory.filter { $0.mebibytes > 0 }.map { part in
             [part.network, part.use, NumberText.figure(part.mebibytes)]
         }
         let rows = forecast.launches.map { row in
@@ -208,11 +212,13 @@ struct PlanCommand: ParsableCommand {
                     + "--ranks-per-node.")
         }
         let planned = forecast.launches.first { $0.ranks == configuration.launch.ranks } ?? forecast.launches.first
-        if let planned {
+        if let planned, planned.fits {
             notes.append(
                 "The run takes about \(Self.duration(planned.run_seconds)) with \(counted(planned.ranks, "rank")).")
         }
-        return Rows.text(facts) + "\n\n" + Columns.text([["", "", "MiB"]] + uses, leftAligned: 2) + "\n\n"
+        return Rows.text(facts) + "\n\n"
+            + Columns.text(
+                [["", "a rank of \(forecast.launches.map(\.ranks).min() ?? 1)", "MiB"]] + uses, leftAligned: 2) + "\n\n"
             + Columns.text([header] + rows) + "\n\n" + Columns.text(stageRows(forecast)) + "\n\n"
             + notes.joined(separator: "\n\n")
     }

@@ -21,7 +21,7 @@ struct ScaleBenchCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var format: BenchmarkFormat
 
-    @Option(help: "Numbers of machines to compare, such as 4,16,64.")
+    @Option(help: "Numbers of machines to compare, such as 4,16,64; each at least 1.")
     var machines: CountList
 
     @Option(help: "Ranks on each machine.")
@@ -42,14 +42,18 @@ struct ScaleBenchCommand: ParsableCommand {
         guard wanted.launch.deviceChoice.isOwnKernels else {
             throw CommandFailure(.usage, "this simulates machines with CPUs: leave launch.device out")
         }
-        let configuration = cluster.tflops == nil ? wanted.onThisProcessor : wanted
+        var configuration = cluster.tflops == nil ? wanted.onThisProcessor : wanted
+        // The standard case has one microbatch, and a batch that ranks can share.
+        let needed = ReductionBenchmark.microbatchCount(ranks: (machines.counts.max() ?? 1) * ranksPerNode)
+        if subject.config == nil, configuration.distil.batch.isMultiple(of: needed) {
+            configuration.distil.microbatches = max(needed, configuration.distil.microbatches)
+        }
         let microbatches = configuration.distil.microbatches
         if let count = machines.counts.first(where: { $0 * ranksPerNode > microbatches }) {
-            let needed = ReductionBenchmark.microbatchCount(ranks: count * ranksPerNode)
             throw CommandFailure(
                 .usage,
-                "\(count * ranksPerNode) ranks are more than the \(microbatches) microbatches of a "
-                    + "batch: use fewer machines, or --set distil.microbatches=\(needed) and a multiple of it as distil.batch"
+                "\(count * ranksPerNode) ranks are more than the microbatches of a batch (\(microbatches)): "
+                    + "use fewer machines, or --set distil.microbatches=\(needed) and a multiple of it as distil.batch"
             )
         }
         let benchmark = try ScaleBenchmark(
@@ -82,7 +86,10 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: "Time that a message between machines takes, in microseconds.")
     var latencyUs = 30.0
 
-    @Option(help: "TFLOP/s of a machine in convolutions and matrix products. Default: those of this one.")
+    @Option(
+        help:
+            "TFLOP/s of a machine in convolutions and matrix products, which its ranks share. Default: those of this one."
+    )
     var tflops: Double?
 
     @Option(help: "Speed of a machine's memory in GB/s. Default: \(Int(usualMemoryGbs)) with --tflops.")
@@ -111,6 +118,14 @@ struct ClusterOptions: ParsableArguments {
         return Interconnect(
             ranksPerNode: ranksPerNode, linkBytesPerSecond: linkGbit * 1e9 / 8, latencySeconds: latencyUs * 1e-6,
             memoryBytesPerSecond: (measured ?? memoryGbs ?? Self.usualMemoryGbs) * 1e9)
+    }
+
+    /// What `--tflops` has described, after a comma; otherwise empty.
+    var machineText: String {
+        tflops.map {
+            ", \(NumberText.figure($0)) TFLOP/s, memory \(NumberText.figure(memoryGbs ?? Self.usualMemoryGbs)) GB/s"
+        }
+            ?? ""
     }
 
     /// The rates of a rank; nil without `--tflops`.
