@@ -57,6 +57,10 @@ package struct RunSettings: ConfigurationFile {
                 "seconds that new slots must stay available before the run restarts on them"),
             ConfigurationKey("launch.threadsPerRank", \.launch.threadsPerRank, .atLeast(1), "threads per rank"),
             ConfigurationKey(
+                "launch.measuresKernels", \.launch.measuresKernels, .any,
+                "true = at the first start, time the methods for each 3x3 convolution, and record the fastest in kernels.json; "
+                    + "two runs may then differ in rounding"),
+            ConfigurationKey(
                 "launch.memoryGiB", \.launch.memoryGiB, .within(0...1e6),
                 "memory limit for all ranks of a machine, GiB; a run that needs more does not start; 0 = all memory"),
             ConfigurationKey("launch.mpirun", \.launch.mpirun, .notEmpty, "mpirun program, as a name or path"),
@@ -71,11 +75,7 @@ package struct RunSettings: ConfigurationFile {
         ]) + [
             ConfigurationKey(
                 "launch.reduction", \.launch.reduction, .any,
-                "how gradients are summed: stable = bitwise identical at any number of ranks; fast = MPI's all-reduce"),
-            ConfigurationKey(
-                "launch.measuresKernels", \.launch.measuresKernels, .any,
-                "true = at the first start, time the methods for each 3x3 convolution, and record the fastest in kernels.json; "
-                    + "two runs may then differ in rounding"),
+                "how gradients are summed: stable = bitwise identical at any number of ranks; fast = MPI's all-reduce")
         ]
 
     private static let coordinatorKeys = changeable([
