@@ -43,7 +43,6 @@ package struct ModelBenchmark {
 
     package func run(_ part: Part) throws(ModelFolderError) -> Row {
         let call = part == .decode ? try decoderCall() : try networkCall(part)
-        let operations = DryRun.calls(call).sum(\.operations)
         call()
         let seconds = median(
             (0..<repeats).map { _ in
@@ -51,6 +50,8 @@ package struct ModelBenchmark {
                 call()
                 return monotonicSeconds() - start
             })
+        // Not before: the weights would keep packed forms that a dry run has never written.
+        let operations = DryRun.calls(call).sum(\.operations)
         let peaks = MachinePeak.measure()
         let peak = precision == .bfloat16 ? peaks.bfloat16_gflops ?? .nan : peaks.float32_gflops
         return Row(
