@@ -1,11 +1,12 @@
 import DMDCommunication
 import DMDFiles
 import DMDRuns
-import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Logging
 import Testing
+
+@testable import DMDTraining
 
 struct InLoopEvaluationTests {
     private func due(every: Int, goingOnFrom start: Int, _ checkpoints: [Int]) -> [Int] {
@@ -62,5 +63,16 @@ struct InLoopEvaluationTests {
         #expect(texts[0] == texts[1] && curve.count == 2 && curve.last?.value == result.student.dinov2Distance)
         #expect(try #require(result.dinov2?.distanceOfData) < #require(result.teacher.dinov2Distance))
         #expect(result.summary.text.contains("DINOv2 distance"))
+    }
+}
+
+@Test("DINOv2's real images have all classes, whether these take turns in the data or follow each other")
+private func scatteredImages() {
+    let order = PretrainedJudge.scattered(40_000)
+    // As `scripts/check-dinov2` chooses them.
+    #expect(order.prefix(3) == [28656, 10945, 39602][...])
+    for label in [{ $0 % 10 }, { $0 / 4000 }] as [(Int) -> Int] {
+        let counts = Dictionary(grouping: order.prefix(400), by: label).values.map(\.count)
+        #expect(counts.count == 10 && counts.allSatisfy { abs($0 - 40) <= 3 })
     }
 }
