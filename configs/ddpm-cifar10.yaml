@@ -31,7 +31,7 @@ classifier:
 
 # Small batches give many updates in the few hours of a small machine. With more machines, raise batch and updates.
 distil:
-  studentUpdates: 400
+  studentUpdates: 300
   ratio: 1
   batch: 16
   microbatches: 2
