@@ -8,7 +8,7 @@ on:
 jobs:
   test:
     runs-on: ubuntu-latest
-    # scripts/test-machines makes networks.
+    # scripts/checks/test-machines makes networks.
     container: {image: 'swift:6.3-bookworm', options: --privileged}
     timeout-minutes: 120
     steps:

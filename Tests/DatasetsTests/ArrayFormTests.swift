@@ -2,7 +2,7 @@ import DMDDatasets
 import Foundation
 import Testing
 
-/// Arrays as h5py, netCDF4, xarray, pandas, PyTables, scipy and numpy write them. `scripts/check-array-forms` has made the files,
+/// Arrays as h5py, netCDF4, xarray, pandas, PyTables, scipy and numpy write them. `scripts/compare/check-array-forms` has made the files,
 /// and the list of the numbers that these programs read.
 struct ArrayFormTests {
     private static let folder = Bundle.module.bundleURL.appending(path: "Fixtures/forms")

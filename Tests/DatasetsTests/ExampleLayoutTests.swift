@@ -72,7 +72,7 @@ struct ExampleLayoutTests {
         #expect(try open(["all_1000.npy"]).values.sizes == [3, 8, 16])
     }
 
-    /// `scripts/check-array-forms` has made the file. In MATLAB, `events` has 12 rows of 3 numbers.
+    /// `scripts/compare/check-array-forms` has made the file. In MATLAB, `events` has 12 rows of 3 numbers.
     @Test("MATLAB's rows are examples, although its files have the dimensions in reverse")
     func matlab() throws {
         let path = Bundle.module.bundleURL.appending(path: "Fixtures/forms/matlab.mat").path

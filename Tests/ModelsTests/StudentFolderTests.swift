@@ -6,7 +6,7 @@ import Testing
 
 @testable import DMDModels
 
-/// Students as folders that diffusers reads. `scripts/check-diffusers` lets diffusers read some.
+/// Students as folders that diffusers reads. `scripts/compare/check-diffusers` lets diffusers read some.
 @Suite struct StudentFolderTests {
     private static let unet = "unet/diffusion_pytorch_model.safetensors"
 

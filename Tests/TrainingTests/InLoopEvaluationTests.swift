@@ -69,7 +69,7 @@ struct InLoopEvaluationTests {
 @Test("DINOv2's real images have all classes, whether these take turns in the data or follow each other")
 private func scatteredImages() {
     let order = PretrainedJudge.scattered(40_000)
-    // As `scripts/check-dinov2` chooses them.
+    // As `scripts/compare/check-dinov2` chooses them.
     #expect(order.prefix(3) == [28656, 10945, 39602][...])
     for label in [{ $0 % 10 }, { $0 / 4000 }] as [(Int) -> Int] {
         let counts = Dictionary(grouping: order.prefix(400), by: label).values.map(\.count)

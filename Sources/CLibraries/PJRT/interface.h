@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 /* Our declarations for PJRT, the C interface of XLA's device plugins: only the calls that we make, as of version 0.81.
-   `scripts/check-pjrt` compares them with the header of an installed plugin.
+   `scripts/checks/check-pjrt` compares them with the header of an installed plugin.
 
    A plugin has one table of functions. Each takes a pointer to a structure, which begins with its size and also receives the
    results. So the interface can grow:

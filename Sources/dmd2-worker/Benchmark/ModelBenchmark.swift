@@ -19,7 +19,7 @@ package struct ModelBenchmark {
         case decode
     }
 
-    /// One part. It has the same name as in `scripts/torch_sd.py`, if that prints the same figure.
+    /// One part. It has the same name as in `scripts/compare/torch_sd.py`, if that prints the same figure.
     package struct Row: Encodable, Sendable {
         package let part: String
         package let precision: String

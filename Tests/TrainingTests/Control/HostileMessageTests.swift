@@ -5,7 +5,7 @@ import Foundation
 import Testing
 
 /// The decoder, the rights and the state machine as the coordinator uses them, fed with what nobody should send.
-/// `scripts/fuzz` runs a million.
+/// `scripts/long-checks/fuzz` runs a million.
 @Suite struct HostileMessageTests {
     private static let launchNumber = 1_000_003
     private static let environment = ProcessInfo.processInfo.environment

@@ -1,5 +1,5 @@
 /* Two NVIDIA GPUs that are not there: what XLA asks of NVIDIA's driver, CUDA's runtime and cuDNN when it starts, compiles and
-   copies. Nothing is computed, so results are leftovers. `scripts/check-two-gpus` builds it, with a weak function that returns 0 for
+   copies. Nothing is computed, so results are leftovers. `scripts/long-checks/check-two-gpus` builds it, with a weak function that returns 0 for
    each other name that the plugin knows. */
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lets libraries from Debian 12 run on systems with an older glibc, such as AlmaLinux 9.
 
-usage: scripts/lower-glibc.py VERSION FILE...
+usage: scripts/release/lower-glibc.py VERSION FILE...
 
 A library names the version of glibc that each function came with. Some functions got a new version without a change that
 matters here, such as `hypot` in 2.35. The script changes each version above VERSION, such as 2.34, to 2.2.5, the first one
