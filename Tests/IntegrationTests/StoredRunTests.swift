@@ -1,4 +1,5 @@
 import DMDCoordination
+import DMDFiles
 import DMDRuns
 import Foundation
 import Testing
@@ -12,7 +13,15 @@ struct StoredRun {
     static let exports = ["student.c", "student.onnx", "student.safetensors"]
     static let folder = Bundle.module.bundleURL.appending(path: "StoredRuns")
 
+    /// The teacher of `4662535-sd3-adapters`, which is too large to be stored twice.
+    private static let model = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "ModelsTests/Fixtures/transformers/tiny-sd3")
+
     init(_ name: String) { self.name = name }
+
+    func path(_ file: String) -> String { Self.folder.appending(path: "\(name)/\(file)").path }
+
+    func has(_ file: String) -> Bool { FileManager.default.fileExists(atPath: path(file)) }
 
     /// Copies the run to the test's run folder, and its data beside it.
     func unpack(into sandbox: Sandbox) throws {
@@ -21,6 +30,10 @@ struct StoredRun {
         for file in files
         where !["answers", "exports"].contains(file) && !FileManager.default.fileExists(atPath: sandbox.path(file)) {
             try FileManager.default.copyItem(atPath: "\(stored)/\(file)", toPath: sandbox.path(file))
+        }
+        if name.hasSuffix("sd3-adapters") {
+            try FileManager.default.createSymbolicLink(
+                atPath: sandbox.path("tiny-sd3"), withDestinationPath: Self.model.path)
         }
     }
 
@@ -37,9 +50,13 @@ extension ProgramTests {
     /// `StoredRuns/COMMIT-NAME/run` is what the programs of that commit wrote, without logs, pictures and older checkpoints.
     /// `answers` has what the commands printed then, in JSON, and `exports` the student as `dmd2 checkpoint export` wrote it.
     /// Beside them are the run's data, if it had any. After a release, add a run that its programs began.
+    ///
+    /// If there is a `begin.yaml`, `dmd2 run begin.yaml` began the run, and `dmd2 stop` stopped it in the middle of `distil`.
+    /// `final-student.safetensors` is the student that the same programs exported after they had continued it.
     struct StoredRunTests {
         private static let names =
             ((try? FileManager.default.contentsOfDirectory(atPath: StoredRun.folder.path)) ?? []).sorted()
+        private static let stoppedNames = names.filter { StoredRun($0).has("begin.yaml") }
 
         private let sandbox: Sandbox
 
@@ -49,12 +66,15 @@ extension ProgramTests {
 
         @Test("Stored runs are there")
         func exist() {
-            for commit in ["a97ec6e", "07f00f7", "0ee599d"] {
+            for commit in ["a97ec6e", "07f00f7", "0ee599d", "4662535"] {
                 #expect(Self.names.contains { $0.hasPrefix(commit) }, "\(commit)")
             }
+            #expect(Self.stoppedNames.count >= 3)
         }
 
-        @Test("Commands answer about a stored run as they did when it was written", arguments: Self.names)
+        @Test(
+            "Commands answer about a stored run as they did when it was written",
+            arguments: Self.names.filter { StoredRun($0).has("run/journal.sqlite") })
         func answers(name: String) async throws {
             try StoredRun(name).unpack(into: sandbox)
             let before = try sandbox.contents()
@@ -62,7 +82,7 @@ extension ProgramTests {
                 ("status", ["status"]), ("events", ["events"]), ("explain", ["explain"]), ("ls", ["checkpoint", "ls"]),
             ] {
                 let stored = StoredRun.folder.appending(path: "\(name)/answers/\(answer).json")
-                guard let then = try? String(contentsOf: stored, encoding: .utf8) else { continue }
+                let then = try String(contentsOf: stored, encoding: .utf8)
                 let now = try await sandbox.run("dmd2", command + [sandbox.runFolder, "--json"])
                 let (old, new) = (try Self.values(then), try Self.values(now.output))
                 #expect(old.count == new.count && !old.isEmpty, "\(answer): \(now)")
@@ -82,6 +102,21 @@ extension ProgramTests {
             #expect(sandbox.liveProcesses.isEmpty)
         }
 
+        @Test("The command that began a stored run continues it to the same weights", arguments: Self.stoppedNames)
+        func sameWeights(name: String) async throws {
+            try StoredRun(name).unpack(into: sandbox)
+            try await expectFinalStudent(of: StoredRun(name))
+        }
+
+        /// Only here do the order of the files and the fit of a transform reach the weights.
+        @Test("So it does if it has to prepare its data again", arguments: Self.stoppedNames)
+        func sameWeightsFromTheFiles(name: String) async throws {
+            let run = StoredRun(name)
+            try run.unpack(into: sandbox)
+            try FileManager.default.removeItem(atPath: sandbox.path(run.has("run/texts") ? "run/texts" : "run/latents"))
+            try await expectFinalStudent(of: run)
+        }
+
         @Test("A stored run gives the files that it gave then", arguments: StoredRun.exports)
         func exports(file: String) async throws {
             let run = StoredRun("0ee599d-events")
@@ -90,6 +125,33 @@ extension ProgramTests {
                 "dmd2", ["checkpoint", "export", "run", "--role", "student", "--output", file])
             #expect(outcome.exitCode == 0, "\(outcome)")
             #expect(run.gives(file, at: sandbox.path(file)))
+        }
+
+        private func expectFinalStudent(of run: StoredRun) async throws {
+            let before = try completedSteps()
+            for command in [
+                ["run", "begin.yaml"],
+                ["checkpoint", "export", "run", "--role", "student", "--output", "student.safetensors"],
+            ] {
+                let outcome = try await sandbox.run("dmd2", command)
+                try #require(outcome.exitCode == 0, "\(outcome)")
+            }
+            #expect(try completedSteps() == before)
+            let final = try SafetensorsFile(path: run.path("final-student.safetensors"))
+            func distance(to path: String) throws -> Double {
+                let other = try SafetensorsFile(path: path)
+                return try final.entries.keys.reduce(0.0) { sum, name in
+                    try #require(other.entries[name]?.shape == final.entries[name]?.shape, "\(name)")
+                    let pairs = try zip(final.values(name, as: Float.self), other.values(name, as: Float.self))
+                    return pairs.reduce(sum) { $0 + pow(Double($1.0) - Double($1.1), 2) }
+                }.squareRoot()
+            }
+            // As a share of the way that the student had left to go. Bits depend on the processor: with the kernels for SSE in
+            // place of those for AVX2, the share is up to 6e-6. With event_2 before event_10, it is 3e-3.
+            let error =
+                try distance(to: sandbox.path("student.safetensors"))
+                / distance(to: run.path("exports/student.safetensors"))
+            #expect(error < 2e-4)
         }
 
         /// The steps of the distillation that the first launch completed, and no later one again. Nil without a journal.
