@@ -322,20 +322,26 @@ private struct ElasticSimulation {
         return simulation
     }
 
-    private func expectWholeRun(_ simulation: ElasticSimulation) {
+    private func expectWholeRun(_ simulation: ElasticSimulation, _ comment: Comment? = nil) {
         let schedule = RatioSchedule(ratio: 5)
-        #expect(simulation.updated.count == 5 * ElasticSimulation.updates)
-        #expect(simulation.updated.allSatisfy { schedule.kind(of: $0.key) == $0.value })
+        #expect(simulation.updated.count == 5 * ElasticSimulation.updates, comment)
+        #expect(simulation.updated.allSatisfy { schedule.kind(of: $0.key) == $0.value }, comment)
     }
 
-    @Test(
-        "Whatever dies, freezes, changes or is lost, the run ends complete or gives up",
-        arguments: 0..<400 as Range<UInt64>)
-    func everything(seed: UInt64) {
-        let simulation = run(seed, faults: 12, ElasticSimulation.Fault.allCases)
-        #expect(simulation.broken == [])
-        #expect(simulation.end == .done || simulation.end == .gaveUp, "\(String(describing: simulation.end))")
-        if simulation.end == .done { expectWholeRun(simulation) }
+    @Test("Whatever dies, freezes, changes or is lost, the run ends complete or gives up")
+    func everything() {
+        var completed = 0
+        for seed in 0..<400 as Range<UInt64> {
+            let simulation = run(seed, faults: 12, ElasticSimulation.Fault.allCases)
+            #expect(simulation.broken == [], "seed \(seed)")
+            #expect(simulation.end == .done || simulation.end == .gaveUp, "seed \(seed)")
+            if simulation.end == .done {
+                completed += 1
+                expectWholeRun(simulation, "seed \(seed)")
+            }
+        }
+        // About one run in a hundred uses up its restarts.
+        #expect(completed >= 390)
     }
 
     @Test("Hosts that come and go never use up the budget of restarts", arguments: 0..<200 as Range<UInt64>)

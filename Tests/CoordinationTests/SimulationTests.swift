@@ -155,19 +155,23 @@ private struct Simulation {
 }
 
 @Suite struct SimulationTests {
-    @Test(
-        "The run is completed or gives up, whatever is lost, doubled, killed or frozen",
-        arguments: 0..<150 as Range<UInt64>)
-    func randomFaults(seed: UInt64) {
-        var simulation = Simulation(seed: seed, faults: 8)
-        simulation.run()
-        #expect(simulation.launches == Array(1...simulation.launches.count), "numbers strictly increase")
-        #expect(simulation.end == .done || simulation.end == .gaveUp, "\(String(describing: simulation.end))")
-        if simulation.end == .done {
-            let schedule = RatioSchedule(ratio: 5)
-            #expect(simulation.updated.count == 5 * Simulation.updates)
-            #expect(simulation.updated.allSatisfy { schedule.kind(of: $0.key) == $0.value })
+    @Test("The run is completed or gives up, whatever is lost, doubled, killed or frozen")
+    func randomFaults() {
+        let schedule = RatioSchedule(ratio: 5)
+        var completed = 0
+        for seed in 0..<150 as Range<UInt64> {
+            var simulation = Simulation(seed: seed, faults: 8)
+            simulation.run()
+            #expect(simulation.launches == Array(1...simulation.launches.count), "seed \(seed)")
+            #expect(simulation.end == .done || simulation.end == .gaveUp, "seed \(seed)")
+            #expect(simulation.updated.allSatisfy { schedule.kind(of: $0.key) == $0.value }, "seed \(seed)")
+            if simulation.end == .done {
+                completed += 1
+                #expect(simulation.updated.count == 5 * Simulation.updates, "seed \(seed)")
+            }
         }
+        // With eight faults, about a quarter of the runs use up their restarts.
+        #expect(completed >= 100)
     }
 
     @Test("Kills do not use up the restarts if checkpoints are made between them")
@@ -191,13 +195,21 @@ private struct Simulation {
         return simulation.updated
     }()
 
-    @Test("With an automatic ratio, faults do not change the kind of any step", arguments: 0..<50 as Range<UInt64>)
-    func automaticRatio(seed: UInt64) {
-        var simulation = Simulation(seed: seed, faults: 8, control: Self.control)
-        simulation.run()
-        guard simulation.end == .done else { return }
-        #expect(simulation.updated == Self.undisturbed)
-        #expect(simulation.changedSteps == 0)
+    @Test("With an automatic ratio, faults do not change the kind of any step")
+    func automaticRatio() {
+        var completed = 0
+        for seed in 0..<50 as Range<UInt64> {
+            var simulation = Simulation(seed: seed, faults: 8, control: Self.control)
+            simulation.run()
+            #expect(simulation.updated.allSatisfy { Self.undisturbed[$0.key] == $0.value }, "seed \(seed)")
+            #expect(simulation.changedSteps == 0, "seed \(seed)")
+            if simulation.end == .done {
+                completed += 1
+                #expect(simulation.updated.count == Self.undisturbed.count, "seed \(seed)")
+            }
+        }
+        // As many give up as with a fixed ratio.
+        #expect(completed >= 33)
     }
 
     @Test("Without faults, one launch is enough")

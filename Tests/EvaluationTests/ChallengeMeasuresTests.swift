@@ -21,14 +21,21 @@ struct ChallengeMeasuresTests {
         #expect(abs(ChallengeMeasures.kernelPhysicsDistance(data: data, other) - 1.566_485_17) < 1e-5)
     }
 
-    @Test("The classifier comes near the best AUC of two normal distributions", arguments: [(0, 0.5), (2, 0.921)])
-    func auc(shift: Float, best: Double) {
-        func rows(_ first: Int, shift: Float) -> [[Float]] {
-            let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(400, 2), step: 0, firstSample: first)
-            return (0..<400).map { [noise.buffer[2 * $0] + shift, noise.buffer[2 * $0 + 1]] }
+    /// The best AUC is Φ(shift / √2) for equal widths, and w² / (1 + w²) for equal means, which no straight line tells apart.
+    /// Each tolerance is 2.5 standard errors of that AUC with 1,000 judged examples of each kind. Untrained, the classifier
+    /// misses the last two by 0.13 and 0.08.
+    @Test(
+        "The classifier reaches the best AUC of two normal distributions",
+        arguments: [(0, 1, 0.5, 0.032), (2, 1, 0.921, 0.015), (0, 2, 0.8, 0.025)] as [(Float, Float, Double, Double)])
+    func auc(shift: Float, width: Float, best: Double, tolerance: Double) {
+        let count = 5000
+        func rows(_ first: Int, shift: Float, width: Float) -> [[Float]] {
+            let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(count, 2), step: 0, firstSample: first)
+            return (0..<count).map { [width * noise.buffer[2 * $0] + shift, width * noise.buffer[2 * $0 + 1]] }
         }
-        // The best is Φ(shift / √2). With 80 judged examples of each kind, chance moves it by up to 0.045.
-        #expect(abs(ChallengeMeasures.auc(data: rows(0, shift: 0), rows(400, shift: shift), seed: 1) - best) < 0.12)
+        let (data, other) = (rows(0, shift: 0, width: 1), rows(count, shift: shift, width: width))
+        let found = ChallengeMeasures.auc(data: data, other, seed: 1)
+        #expect(abs(found - best) < tolerance)
     }
 
     @Test("A histogram counts as NumPy does, and the separation goes from 0 to 1")

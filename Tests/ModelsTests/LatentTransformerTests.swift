@@ -75,10 +75,11 @@ import Testing
         }
     }
 
-    @Test("Prompts become the states of diffusers", arguments: PipelineFixture.transformerNames)
+    @Test(
+        "Prompts become the states of diffusers",
+        arguments: try PipelineFixture.transformerNames.filter { try !PipelineFixture($0).has("transformer.classes") })
     func text(name: String) throws {
         let subject = try Subject(name)
-        guard !subject.readsClasses else { return }
         let (fixture, shape) = (subject.fixture, subject.network.textShape)
         let prompts = fixture.description.prompts
         let states = try subject.model.pipeline.textEncoders.states(of: prompts, precision: .float32)
@@ -221,9 +222,8 @@ import Testing
 
     @Test(
         "So does an iteration on XLA's plugin for CPUs",
-        .enabled(
-            if: InstalledPlugin.cpu.isInstalled && ProcessInfo.processInfo.environment["DMD2_DEVICE_FIXTURES"] == "all",
-            "needs the plugin of scripts/install-device cpu, minutes, and DMD2_DEVICE_FIXTURES=all"),
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
+        .enabled(if: comparesAllFixturesOnDevice, "compiles for minutes; DMD2_DEVICE_FIXTURES=all runs it"),
         arguments: PipelineFixture.transformerNames)
     func iterationOnDevice(name: String) throws {
         try compareIteration(of: name, on: NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path)))

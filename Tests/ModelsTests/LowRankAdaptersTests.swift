@@ -61,7 +61,7 @@ import Testing
         let output = subject.output(.frozen(subject.adapted)).value.elements
         let expected = subject.output(.frozen(subject.merged)).value.elements
         #expect(Self.relativeError(output, expected) < PipelineFixture.Tolerance.images)
-        guard let (base, _) = subject.adapted.adapted else { return }
+        let (base, _) = try #require(subject.adapted.adapted)
         let unadapted = subject.output(.frozen(base)).value.elements
         #expect(Self.relativeError(unadapted, expected) > 0.01, "the adapters change something")
     }
@@ -102,7 +102,7 @@ import Testing
     @Test("A new adapter changes nothing")
     func start() throws {
         let subject = try Subject("tiny-sd15")
-        guard let (base, adapters) = subject.adapted.adapted else { return }
+        let (base, adapters) = try #require(subject.adapted.adapted)
         let fresh = NetworkWeights(adapting: base, by: adapters, adapters.layout, seed: 3)
         #expect(subject.output(.frozen(fresh)).value.elements == subject.output(.frozen(base)).value.elements)
     }

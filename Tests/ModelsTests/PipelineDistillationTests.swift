@@ -115,9 +115,8 @@ import Testing
 
     @Test(
         "So does an iteration on XLA's plugin for CPUs",
-        .enabled(
-            if: InstalledPlugin.cpu.isInstalled && ProcessInfo.processInfo.environment["DMD2_DEVICE_FIXTURES"] == "all",
-            "needs the plugin of scripts/install-device cpu, minutes, and DMD2_DEVICE_FIXTURES=all"),
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
+        .enabled(if: comparesAllFixturesOnDevice, "compiles for minutes; DMD2_DEVICE_FIXTURES=all runs it"),
         arguments: PipelineFixture.names)
     func iterationOnDevice(name: String) throws {
         let device = NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path))

@@ -78,11 +78,15 @@ struct FixtureRun {
         return result
     }
 
-    /// The teacher at several noise levels, on real images of the first iteration and with their labels.
-    private mutating func compareProbe() throws {
+    /// The teacher's inputs at several noise levels, on real images of the first iteration and with their labels.
+    private func probe() throws -> (noisy: Variable, sigma: [Float], condition: Condition) {
         let noisy = Variable(try fixture.images("probe.noisy"))
         let sigma = try fixture.values("probe.sigma", count: noisy.shape[0]).map { Float($0) }
-        let condition = try fixture.condition("it0.real_labels", count: noisy.shape[0])
+        return (noisy, sigma, try fixture.condition("it0.real_labels", count: noisy.shape[0]))
+    }
+
+    private mutating func compareProbe() throws {
+        let (noisy, sigma, condition) = try probe()
         let teacher = BoundWeights.frozen(networks.teacher)
         let denoised = step.denoiser(noisy, sigma: sigma, condition: condition, teacher)
         try compare(.images, "probe.denoised", denoised.value)
@@ -91,7 +95,11 @@ struct FixtureRun {
                 step.denoiser.backbone.features.suffix(1), noisy, sigma: sigma, condition: condition, teacher)
             try compare(.images, "probe.bottleneck", features[0].value)
         }
-        guard Processor.hasBFloat16 || device != nil else { return }
+    }
+
+    /// Needs a device, or a processor with bfloat16.
+    mutating func compareProbeInBFloat16() throws {
+        let (noisy, sigma, condition) = try probe()
         let rounded = networks.teacher.copied(precision: .bfloat16)
         rounded.device = device
         let images = step.denoiser(noisy, sigma: sigma, condition: condition, .frozen(rounded)).value.elements.map {

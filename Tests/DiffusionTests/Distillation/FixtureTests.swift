@@ -1,6 +1,7 @@
 import DMDDevices
 import DMDKernels
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -13,29 +14,45 @@ struct FixtureTests {
     }
 
     @Test("A run equals that of the official program to float32 accuracy", arguments: Fixture.names)
-    func run(name: String) { compare(name, on: nil) }
+    func run(name: String) { compare(name, on: nil) { try $0.run() } }
 
-    /// Compiling takes a minute for each fixture. `DMD2_DEVICE_FIXTURES=all` compares all of them.
-    private static var namesOnDevice: [String] {
-        ProcessInfo.processInfo.environment["DMD2_DEVICE_FIXTURES"] == "all"
-            ? Fixture.names : ["adm-8-two-heads"]
-    }
+    private static let quickest = "adm-8-two-heads"
 
     @Test(
         "So does a run on XLA's plugin for CPUs",
         .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
-        arguments: namesOnDevice)
+        arguments: Fixture.names.filter { $0 == quickest })
     func runOnDevice(name: String) throws {
-        compare(name, on: NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path)))
+        compare(name, on: NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path))) { run in
+            try run.compareProbeInBFloat16()
+            try run.run()
+        }
     }
 
-    private func compare(_ name: String, on device: NetworkDevice?) {
+    @Test(
+        "So do the runs of all other fixtures there",
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
+        .enabled(if: comparesAllFixturesOnDevice, "compiles for minutes; DMD2_DEVICE_FIXTURES=all runs it"),
+        arguments: Fixture.names.filter { $0 != quickest })
+    func otherRunOnDevice(name: String) throws { try runOnDevice(name: name) }
+
+    @Test(
+        "In bfloat16, the teacher stays close to the official program's",
+        .enabled(if: Processor.hasBFloat16, "needs AVX512-BF16"), arguments: Fixture.names)
+    func bfloat16(name: String) throws {
+        ThreadPool.configure(threadCount: 1)
+        var run = try FixtureRun(Fixture(named: name))
+        try run.compareProbeInBFloat16()
+        #expect(run.comparison.failures == [])
+    }
+
+    private func compare(_ name: String, on device: NetworkDevice?, _ replay: (inout FixtureRun) throws -> Void) {
         // The suites run side by side: one core each.
         ThreadPool.configure(threadCount: 1)
         do {
             let fixture = try Fixture(named: name)
             var run = try FixtureRun(fixture, on: device)
-            try run.run()
+            try replay(&run)
             let comparison = run.comparison
             print("fixture \(name): \(comparison.failures.isEmpty ? "passed" : "FAILED"), \(comparison.summary)")
             if !comparison.failures.isEmpty {

@@ -43,6 +43,22 @@ struct ScaleBenchmarkTests {
         #expect(abs(planned.cycle_seconds / simulated.cycle_seconds - 1) < 0.1, "\(planned), \(simulated)")
     }
 
+    /// Plan and simulation share their model of the link, so this figure comes from neither. To average a vector, each of m machines
+    /// sends (m - 1) / m of its gradient, and then as much of the new weights, however many ranks it has.
+    @Test("On a very slow link, a cycle takes the time of the bytes that it must send", arguments: [2, 4], [1, 2])
+    func slowLink(machines: Int, ranksPerNode: Int) throws {
+        let (configuration, bytesPerSecond) = (Self.configuration(), 1e4)
+        let student = Denoiser(configuration.network)
+        let weights = 3 * CriticNetwork(student, configuration.distil).layout.elementCount + student.layout.elementCount
+        let bytes = Double(2 * 4 * weights * (machines - 1) / machines)
+        let (simulated, planned) = try figures(
+            configuration, machines: machines, ranksPerNode: ranksPerNode, linkBytesPerSecond: bytesPerSecond)
+        // The link takes hours, and computing seconds. But the machines' parts are not quite equal, and the largest counts.
+        #expect(abs(simulated.sent_gigabytes * 1e9 / bytes - 1) < 0.04, "\(simulated)")
+        #expect(abs(simulated.cycle_seconds * bytesPerSecond / bytes - 1) < 0.04, "\(simulated)")
+        #expect(abs(planned.cycle_seconds * bytesPerSecond / bytes - 1) < 0.04, "\(planned)")
+    }
+
     @Test("A cycle takes far less than its passes and its transfers one after the other")
     func overlap() throws {
         let row = try figures(Self.configuration(), machines: 4, linkBytesPerSecond: 3e8).simulated
