@@ -6,8 +6,8 @@ import Foundation
 /// Numbers recorded in PyTorch (float32, deterministic): `NAME.json`, `NAME.safetensors`.
 ///
 /// Most come from the official DMD2 code. Those named `formulas-…` cover options for which that code has no recording.
-/// They come from a model and a training step that were written only for them: plain functions of PyTorch that follow
-/// the papers' formulas.
+/// They come from plain functions of PyTorch that follow the papers' formulas. `scripts/compare/record-edm` computes all of
+/// them again.
 ///
 /// Images are stored NCHW and handed out NHWC.
 final class Fixture {
