@@ -8,7 +8,7 @@ on:
 jobs:
   test:
     runs-on: ubuntu-latest
-    # scripts/checks/test-machines makes networks.
+    # scripts/checks/test-machines makes networks. GitHub sets CI=true, so scripts/test fails if it cannot.
     container: {image: 'swift:6.3-bookworm', options: --privileged}
     timeout-minutes: 120
     steps:
