@@ -25,7 +25,9 @@ struct WorkerCommand: ParsableCommand {
         do {
             command = try parse()
         } catch {
-            guard exitCode(for: error) == .validationFailure else { exit(withError: error) }
+            guard exitCode(for: error) == .validationFailure else {
+                CommandLineProgram(name: "dmd2-worker", root: Self.self).end(with: error)
+            }
             leave(.usage, message(for: error))
         }
         do {

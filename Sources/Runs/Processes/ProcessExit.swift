@@ -9,11 +9,15 @@ package struct CommandFailure: ErrorWithExitStatus, CustomStringConvertible {
     package init(_ status: ExitStatus, _ description: String) { (exitStatus, self.description) = (status, description) }
 }
 
-/// Ends this process at once, with its output written.
+/// Ends this process at once, with its output written. Success becomes a failure if standard output has lost text.
 ///
 /// The `exit` of the C library first frees what other threads may still use. A thread that hashes a checkpoint would then crash,
 /// and turn a clean stop into a failure.
 package func endProcess(_ code: Int32) -> Never {
-    fflush(nil)
+    StandardStream.finishOutput()
+    if code == ExitStatus.done.rawValue, let failure = StandardStream.outputFailure {
+        StandardError.write(line: failure, from: "dmd2")
+        _exit(ExitStatus.runFolderUnusable.rawValue)
+    }
     _exit(code)
 }

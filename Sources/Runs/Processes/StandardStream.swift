@@ -1,22 +1,56 @@
-import Foundation
+import DMDFiles
 import Glibc
+import Synchronization
 
 /// Standard output and standard error of a program that must outlive its readers. A pipe may be closed (`| head`), and
-/// a terminal may go away. Text that cannot be written any more is dropped.
+/// a terminal may go away. Text that nobody reads any more is dropped.
 package enum StandardStream {
     case output, error
+
+    /// The error number of the first write to standard output that failed; 0 if there is none.
+    private static let outputError = Atomic<Int32>(0)
 
     /// From here on a write to a pipe that nobody reads fails, instead of ending the program.
     package static func outliveReaders() { signal(SIGPIPE, SIG_IGN) }
 
-    /// Writes `text`, or as much of it as possible.
+    /// Writes `text`, or as much of it as possible. If standard output loses some, the program goes on, but
+    /// ``endProcess(_:)`` reports no success.
     package func write(_ text: String) {
-        let handle =
-            switch self {
-            case .output: FileHandle.standardOutput
-            case .error: FileHandle.standardError
+        let descriptor = self == .output ? STDOUT_FILENO : STDERR_FILENO
+        var rest = Array(text.utf8)[...]
+        while !rest.isEmpty {
+            let (count, number) = rest.withUnsafeBytes { (Glibc.write(descriptor, $0.baseAddress, $0.count), errno) }
+            if count >= 0 {
+                rest = rest.dropFirst(count)
+            } else if number == EAGAIN {
+                var room = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+                poll(&room, 1, -1)
+            } else if number != EINTR {
+                if self == .output { Self.noteOutputError(number) }
+                return
             }
-        try? handle.write(contentsOf: Data(text.utf8))
+        }
+    }
+
+    private static func noteOutputError(_ number: Int32) {
+        var status = stat()
+        let isHungUp = number == EIO && fstat(STDOUT_FILENO, &status) == 0 && status.st_mode & S_IFMT == S_IFCHR
+        if isHungUp || number == EPIPE || number == ECONNRESET { return }
+        _ = outputError.compareExchange(expected: 0, desired: number, ordering: .relaxed)
+    }
+
+    /// Asks for the errors that file servers report only when a file is closed, such as a quota that is used up.
+    static func finishOutput() {
+        if fflush(nil) != 0 { noteOutputError(errno) }
+        let copy = dup(STDOUT_FILENO)
+        if copy >= 0, close(copy) != 0 { noteOutputError(errno) }
+    }
+
+    /// One line that says why standard output has lost text; nil if it has lost none.
+    static var outputFailure: String? {
+        let number = outputError.load(ordering: .relaxed)
+        return number == 0
+            ? nil : "cannot write to standard output: \(systemErrorText(number)); make room, or send it elsewhere"
     }
 }
 

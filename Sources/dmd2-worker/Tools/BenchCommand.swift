@@ -88,7 +88,9 @@ enum BenchmarkRanks {
         let result = try await Subprocess.run(
             .path(FilePath(mpirun)), arguments: Arguments(launch + [own, "bench"] + arguments),
             environment: .inherit.updating(["OMP_NUM_THREADS": "\(threadsPerRank)"]), input: .none,
-            output: .currentStandardOutput, error: .currentStandardError)
+            output: .string(limit: 1 << 24), error: .currentStandardError)
+        // mpirun would not say if it could not write.
+        print(result.standardOutput, terminator: "")
         guard result.terminationStatus.isSuccess else {
             throw CommandFailure(.unexpectedFailure, "the ranks of the benchmark failed: \(result.terminationStatus)")
         }

@@ -27,7 +27,6 @@ struct DoctorCommand: ParsableCommand {
             // Checks may take a while, so each result is shown at once.
             guard !format.json else { return }
             print(FindingLine.text(finding))
-            fflush(nil)
         }
         if format.json { print(try BenchmarkFormat.line(findings)) }
         let failed = findings.filter { $0.outcome == .failed }.map(\.name)

@@ -36,7 +36,6 @@ struct ServeCommand: ParsableCommand {
         // The first process of a container ignores signals that it has not asked for.
         if getpid() == 1 { for number in [SIGINT, SIGTERM] { signal(number) { _exit(128 + $0) } } }
         print("http://127.0.0.1:\(server.port) draws with \(network.name). Ctrl-C ends it.")
-        fflush(nil)
         try server.wait()
     }
 }

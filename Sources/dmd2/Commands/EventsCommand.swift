@@ -44,7 +44,6 @@ struct EventsCommand: AsyncParsableCommand {
             let events = try journal.events(skipping: shown)
             shown += events.count
             try format.show(events.map(Event.init), text: \.text)
-            fflush(nil)
             guard isLive else { return }
             try await Task.sleep(for: .milliseconds(500))
         }

@@ -40,7 +40,6 @@ struct StatusCommand: AsyncParsableCommand {
         try format.show([ShownStatus(live: live, folder: folder.path, status: status)]) {
             clearScreen + StatusText.text($0)
         }
-        fflush(nil)
     }
 }
 

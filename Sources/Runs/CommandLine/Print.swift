@@ -1,0 +1,11 @@
+import DMDCoordination
+
+/// Prints the result of a command at once, or ends the program with a failure if standard output cannot be written.
+///
+/// In every file that imports this module, it hides Swift's function of the same name, which loses text without a word.
+package func print(_ items: Any..., separator: String = " ", terminator: String = "\n") {
+    StandardStream.output.write(items.map { "\($0)" }.joined(separator: separator) + terminator)
+    guard let failure = StandardStream.outputFailure else { return }
+    StandardError.write(line: failure, from: "dmd2")
+    endProcess(ExitStatus.runFolderUnusable.rawValue)
+}
