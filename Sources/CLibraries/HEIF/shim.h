@@ -19,6 +19,8 @@ enum { shim_heif_rgb = 1, shim_heif_interleaved_rgb = 10, shim_heif_interleaved_
 /* The picture of a HEIF file: `[height, width, channels]`, with 3 channels or, if it is transparent, 4. */
 typedef struct {
     int width, height, channels;
+    /* True if the colours are multiplied by their opacity. */
+    bool is_premultiplied;
     /* Null if the file was refused. The caller frees it. */
     unsigned char *samples;
     /* Why the file was refused. */
@@ -47,6 +49,8 @@ static inline void shim_heif_read(
     SHIM_HEIF(struct heif_error, context_read_from_memory_without_copy, void *, const void *, size_t, const void *);
     SHIM_HEIF(struct heif_error, context_get_primary_image_handle, void *, void **);
     SHIM_HEIF(int, image_handle_has_alpha_channel, const void *);
+    /* Versions before 1.12 lack this one. */
+    SHIM_HEIF(int, image_handle_is_premultiplied_alpha, const void *);
     SHIM_HEIF(int, image_handle_get_width, const void *);
     SHIM_HEIF(int, image_handle_get_height, const void *);
     SHIM_HEIF(void, image_handle_release, const void *);
@@ -73,6 +77,8 @@ static inline void shim_heif_read(
             error.message = "too many pixels";
         } else {
             picture->channels = has_alpha ? 4 : 3;
+            picture->is_premultiplied =
+                has_alpha && image_handle_is_premultiplied_alpha && image_handle_is_premultiplied_alpha(handle);
             error = decode_image(
                 handle, &image, shim_heif_rgb, has_alpha ? shim_heif_interleaved_rgba : shim_heif_interleaved_rgb, NULL);
         }

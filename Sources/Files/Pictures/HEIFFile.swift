@@ -27,7 +27,8 @@ enum HEIFFile {
         }
         defer { free(start) }
         let (width, height, channels) = (Int(picture.width), Int(picture.height), Int(picture.channels))
-        let samples = Array(UnsafeBufferPointer(start: start, count: width * height * channels))
+        var samples = Array(UnsafeBufferPointer(start: start, count: width * height * channels))
+        if picture.is_premultiplied { Raster.divideByOpacity(&samples, channels: 3, most: 255) }
         return Raster(
             width: width, height: height, channels: 3,
             samples: channels == 4 ? Raster.onWhite(samples, channels: 3) : samples)

@@ -19,6 +19,17 @@ package struct Raster: Sendable, Equatable {
     /// Larger pictures are refused. A damaged header can claim terabytes.
     static let mostPixels = 1 << 29
 
+    /// Undoes the multiplication of colours by their opacity, which follows the channels of each pixel and is `most` for an
+    /// opaque one.
+    static func divideByOpacity<Sample: FixedWidthInteger>(_ samples: inout [Sample], channels: Int, most: Int) {
+        for pixel in stride(from: 0, to: samples.count, by: channels + 1) where samples[pixel + channels] > 0 {
+            let opacity = Int(samples[pixel + channels])
+            for place in pixel..<pixel + channels {
+                samples[place] = Sample(min(most, (Int(samples[place]) * most + opacity / 2) / opacity))
+            }
+        }
+    }
+
     /// Mixes samples with white; each pixel of `samples` has an alpha value after its channels.
     static func onWhite(_ samples: [UInt8], channels: Int) -> [UInt8] {
         var mixed: [UInt8] = []

@@ -197,6 +197,9 @@ private struct PixelReader {
 
     private var channels: Int { sampleCount - (hasOpacity ? 1 : 0) }
 
+    /// The colours in the file are multiplied by their opacity (TIFF 6.0, section 18).
+    private var isPremultiplied: Bool { hasOpacity && Int32(header.extra_kind) == EXTRASAMPLE_ASSOCALPHA }
+
     /// White is 0 in the file.
     private var isInverted: Bool { Int32(header.photometric) == PHOTOMETRIC_MINISWHITE }
 
@@ -226,16 +229,26 @@ private struct PixelReader {
         guard isUnsigned, bits <= 16, bits <= 8 || gapValue == nil else { return try numbers() }
         let most = bits <= 8 ? 255 : 1 << bits - 1
         if bits > 8 {
-            var samples = try samples(shim_tiff_words, UInt16.self)
-            if isInverted { for place in samples.indices { samples[place] = UInt16(most) - samples[place] } }
+            let samples = plain(try samples(shim_tiff_words, UInt16.self), most: most)
             return Picture(
                 width: width, height: height, channels: channels,
                 hasOpacity ? Picture.onWhite(samples, channels: channels, most: most) : .words(samples, most: most))
         }
-        var samples = try samples(shim_tiff_bytes, UInt8.self)
-        if isInverted { for place in samples.indices { samples[place] = 255 - samples[place] } }
+        var samples = plain(try samples(shim_tiff_bytes, UInt8.self), most: most)
         if hasOpacity { samples = Raster.onWhite(samples, channels: channels) }
         return Picture(width: width, height: height, channels: channels, .bytes(samples))
+    }
+
+    /// The same samples with 0 for black, and with colours that do not depend on their opacity.
+    private func plain<Sample: FixedWidthInteger>(_ stored: consuming [Sample], most: Int) -> [Sample] {
+        var samples = stored
+        if isPremultiplied { Raster.divideByOpacity(&samples, channels: channels, most: most) }
+        if isInverted {
+            for place in samples.indices where place % sampleCount < channels {
+                samples[place] = Sample(most) - samples[place]
+            }
+        }
+        return samples
     }
 
     /// The bits that signed numbers and floating-point numbers can have.
@@ -251,12 +264,16 @@ private struct PixelReader {
     private func numbers() throws(PictureError) -> Picture {
         let samples = try samples(shim_tiff_floats, Float.self)
         let gap = gapValue
+        let valueBits = Int32(header.format) == SAMPLEFORMAT_INT ? bits - 1 : bits
+        let opaque = Int32(header.format) == SAMPLEFORMAT_IEEEFP ? 1 : Float(UInt64.max >> (64 - valueBits))
         var numbers: [Float] = []
         numbers.reserveCapacity(width * height * channels)
         for pixel in stride(from: 0, to: samples.count, by: sampleCount) {
             let isTransparent = hasOpacity && samples[pixel + channels] == 0
-            for sample in samples[pixel..<pixel + channels] {
-                let isGap = sample.isNaN || sample == gap
+            let opacity = isPremultiplied ? samples[pixel + channels] / opaque : 1
+            for stored in samples[pixel..<pixel + channels] {
+                let sample = stored / opacity
+                let isGap = sample.isNaN || stored == gap
                 numbers.append(isTransparent ? .infinity : isGap ? -.infinity : isInverted ? -sample : sample)
             }
         }

@@ -27,6 +27,13 @@ struct PictureFileTests {
         #expect(differences.count == expected.samples.count && differences.allSatisfy { $0 <= 2 })
     }
 
+    /// Pillow wrote it from the pixels (255, 255, 255, 128), with `alpha_premultiplied=True`.
+    @Test("Half-transparent white stays white in an AVIF file whose colours are multiplied by their opacity")
+    func premultiplied() throws {
+        // The conversion of colours may round by one, which the division doubles and the mixing halves.
+        #expect(try Self.decode(Self.file("premultiplied.avif")).samples.allSatisfy { $0 >= 254 })
+    }
+
     /// Pictures of six cells, by name. `pictures.py` says how they were made; Pillow reads all of them so, but for turns that
     /// the text of an old PNG file names.
     private static func cells() throws -> [String: [UInt8]] {

@@ -51,6 +51,31 @@ struct TIFFFileTests {
         }
     }
 
+    /// A file with one grey pixel and its opacity. `kind` is the value of ExtraSamples; 1 means premultiplied.
+    private static func pixel(_ samples: [UInt8], kind: Int, photometric: Int = 1, format: Int = 1) -> [UInt8] {
+        func short(_ number: Int) -> [UInt8] { [UInt8(number & 255), UInt8(number >> 8)] }
+        let tags = [
+            (256, 1), (257, 1), (258, 4 * samples.count), (262, photometric), (273, 8), (277, 2), (279, samples.count),
+            (338, kind), (339, format),
+        ]
+        let entries: [[Int]] = tags.map { [$0, 3, 1, 0, $1, 0] }
+        let directory: [Int] = [tags.count] + entries.joined() + [0, 0]
+        return [0x4949, 42, 8 + samples.count, 0].flatMap(short) + samples + directory.flatMap(short)
+    }
+
+    @Test("Both kinds of opacity give the same picture")
+    func opacity() throws {
+        func value(_ file: [UInt8]) throws -> Double { numbers(try TIFFFile(file).picture())[0] }
+        #expect(try value(Self.pixel([128, 128], kind: 1)) == 255 && value(Self.pixel([255, 128], kind: 2)) == 255)
+        #expect(try value(Self.pixel([40, 51], kind: 1)) == 244 && value(Self.pixel([200, 51], kind: 2)) == 244)
+        #expect(try value(Self.pixel([0, 128, 0, 128], kind: 1)) == 65535)
+        // 0.125 at an opacity of 0.5, in float32.
+        #expect(try value(Self.pixel([0, 0, 0, 0x3E, 0, 0, 0, 0x3F], kind: 1, format: 3)) == 0.25)
+        // Where 0 is white, 255 is still opaque.
+        #expect(try value(Self.pixel([200, 255], kind: 2, photometric: 0)) == 55)
+        #expect(try value(Self.pixel([40, 51], kind: 1, photometric: 0)) == 215)
+    }
+
     @Test("A TIFF file that is no picture is refused with a reason")
     func refusals() throws {
         for (name, stored) in try Fixtures.read().refused {
