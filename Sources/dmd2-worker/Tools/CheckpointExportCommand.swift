@@ -70,6 +70,7 @@ struct CheckpointExportCommand: ParsableCommand {
     func run() throws {
         let folder = try argument.folder()
         let configuration = try folder.configuration()
+        for path in [output, example].compactMap(\.self) { try configuration.checkIsNoInput(path) }
         let checkpoint = try folder.checkpoint(of: role, step: step, configuration)
         let export = try WeightsExport(
             checkpoint, role: role, values: values?.exported, configuration: configuration)
@@ -99,7 +100,6 @@ struct CheckpointExportCommand: ParsableCommand {
     private func writeProgram(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
         let (student, kind) = try studentOfArrays(export, configuration)
         let isC = output.hasSuffix(".c")
-        try configuration.checkIsNoInput(output)
         if isC {
             try checkIsNoProgram(output)
             try student.writeC(to: output, about: kind.description(of: export))
