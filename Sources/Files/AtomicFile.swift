@@ -33,6 +33,17 @@ package enum AtomicFile {
         }
     }
 
+    /// Copies a file, or all files in a folder. Links are followed, so the copy shares nothing with its source.
+    package static func copy(_ source: String, to path: String) throws(CheckpointError) {
+        guard DurableFolder.isFolder(source) else {
+            return try replace(path) { temporary throws(CheckpointError) in
+                try InputFile(path: source).copy(to: temporary)
+            }
+        }
+        try DurableFolder.create(path)
+        for name in try DurableFolder.names(in: source) { try copy("\(source)/\(name)", to: "\(path)/\(name)") }
+    }
+
     /// Does nothing if there is no such file.
     package static func remove(_ path: String) throws(CheckpointError) { try DurableFolder.remove(path) }
 

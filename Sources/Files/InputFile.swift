@@ -47,6 +47,17 @@ struct InputFile: ~Copyable {
         guard fsync(descriptor.number) == 0 else { throw .lastSystemError("flush", path) }
     }
 
+    /// Writes a new file with the same content. Changes to one never show in the other. If the file system can, both use the
+    /// same blocks until then.
+    func copy(to path: String) throws(CheckpointError) {
+        var output = try OutputFile(path: path)
+        let ficlone: UInt = 0x4004_9409
+        if ioctl(output.descriptor.number, ficlone, descriptor.number) != 0 {
+            try output.write(byteCount, of: self, at: 0)
+        }
+        try output.finish()
+    }
+
     /// Returns the SHA-256 of the whole file.
     func hash() throws(CheckpointError) -> String {
         var hasher = SHA256Hasher()
@@ -87,7 +98,7 @@ package struct WritingSeconds: Codable, Sendable, Equatable {
 /// A new file that is on the disk when `finish` returns.
 struct OutputFile: ~Copyable {
     private let path: String
-    private let descriptor: FileDescriptor
+    fileprivate let descriptor: FileDescriptor
     private(set) var byteCount = 0
 
     /// Creates the file, or empties an existing one.
@@ -113,6 +124,14 @@ struct OutputFile: ~Copyable {
             FileProgress.note()
         }
         byteCount += bytes.count
+    }
+
+    /// Writes `count` bytes of another file.
+    mutating func write(_ count: Int, of source: borrowing InputFile, at offset: Int) throws(CheckpointError) {
+        let piece = 1 << 22
+        for done in stride(from: 0, to: count, by: piece) {
+            try write(source.bytes(at: offset + done, count: min(piece, count - done)))
+        }
     }
 
     /// Forces the content to the disk.

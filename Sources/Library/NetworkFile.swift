@@ -44,7 +44,8 @@ struct NetworkFile {
 
     /// Reads the weights of a network. Throws if the file cannot be read, or does not hold exactly these weights.
     static func weights(of network: Network, path: String) throws(DMDError) -> NetworkWeights {
-        try weights(of: network, in: withFileErrors { () throws(CheckpointError) in try SafetensorsFile(path: path) })
+        let file = try withFileErrors { () throws(CheckpointError) in try SafetensorsFile(weights: path) }
+        return try weights(of: network, in: file)
     }
 
     private static func weights(of network: Network, in file: SafetensorsFile) throws(DMDError) -> NetworkWeights {

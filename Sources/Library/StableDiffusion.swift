@@ -12,7 +12,9 @@ import DMDTensors
 public struct StableDiffusion: Sendable {
     private let folder: ModelFolder
 
-    /// Opens the folder. Throws: if a file is missing, or describes something that is not supported.
+    /// Opens the folder, or a model in Hugging Face's cache by its name.
+    ///
+    /// Throws: if a file is missing, or describes something that is not supported.
     public init(folder path: String) throws(DMDError) {
         folder = try withFolderErrors { () throws(ModelFolderError) in try ModelFolder(path: path) }
     }
@@ -36,7 +38,10 @@ public struct StableDiffusion: Sendable {
     package var examplePrompt: String { folder.pipeline.usage.prompt }
 
     /// What people should know about the folder.
-    package var notice: String? { folder.pipeline.doubt.map { "\($0.fact); \($0.advice)" } }
+    package var notice: String? {
+        let doubts = folder.doubts.map { "\($0.fact); \($0.advice)" }
+        return doubts.isEmpty ? nil : doubts.joined(separator: "; ")
+    }
 
     /// The prompts that are too long. Stable Diffusion reads only their first 75 tokens, which are about 60 words.
     ///
@@ -47,10 +52,11 @@ public struct StableDiffusion: Sendable {
 
     /// Makes one picture for each prompt, such as "a red fox in the snow".
     ///
-    /// `guidance` says how strictly the pictures follow the prompts. The default is 7.5, 4.5 for PixArt-Σ, 4 for
-    /// DiT, and 1 for a student. Values up to 1 turn guidance off, which halves the time. Height and width must be multiples
+    /// `guidance` says how strictly the pictures follow the prompts. The default is that of diffusers: 7.5, 5 for SDXL,
+    /// 7 for SD 3, 4.5 for PixArt-Σ and 4 for DiT. It is 1 for a student.
+    /// Values up to 1 turn guidance off, which halves the time. Height and width must be multiples
     /// of 64, of 16 for a transformer, and at most four times the size of the teacher's training.
-    /// `decoder` is a file of TAESD, a small network that can take the place of the model's decoder.
+    /// `decoder` is a file or folder of TAESD, a small network that can take the place of the model's decoder.
     /// It is much faster, and its pictures have less detail. The same seed gives the same pictures. `progress` gets the
     /// number of completed steps, and then that of completed pictures.
     ///
@@ -89,8 +95,9 @@ public struct StableDiffusion: Sendable {
 
 extension StableDiffusion {
     private func openSmallDecoder(_ path: String) throws(DMDError) -> TinyAutoencoder {
+        let file = try withFolderErrors { () throws(ModelFolderError) in try autoencoderPath(path) }
         let network = try withFileErrors { () throws(CheckpointError) in
-            try TinyAutoencoder(SafetensorsFile(path: path))
+            try TinyAutoencoder(SafetensorsFile(weights: file))
         }
         let channels = folder.pipeline.latents.channels
         guard network.latentChannels == channels else {

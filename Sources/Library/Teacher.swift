@@ -12,7 +12,7 @@ public struct Teacher: Sendable {
     nonisolated(unsafe) let decoder: PictureDecoder?
 
     /// Reads a teacher from a file that `dmd2 checkpoint export --role teacher` wrote, or from a folder with a
-    /// `UNet2DModel` of diffusers.
+    /// `UNet2DModel` of diffusers. One in Hugging Face's cache may be given by its name.
     ///
     /// Throws: if the file cannot be read, is damaged, or holds something else.
     public init(contentsOf path: String) throws(DMDError) {

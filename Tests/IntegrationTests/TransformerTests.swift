@@ -46,6 +46,31 @@ extension ProgramTests {
             #expect(try LiveRun(folder: sandbox.path("run4")).journal().launches().count == 2)
         }
 
+        @Test("A model in Hugging Face's cache goes by its name, and its export neither shares nor replaces its files")
+        func cached() async throws {
+            let sandbox = try Sandbox()
+            let snapshot = sandbox.path("hub/models--someone--sd3-turbo/snapshots/0abc")
+            try AtomicFile.copy(Self.model("sd3"), to: snapshot)
+            try sandbox.write("a fox\n", to: "prompts.txt")
+            let environment = ["HF_HUB_CACHE": sandbox.path("hub")]
+            let run = try await sandbox.run(
+                "dmd2",
+                Self.run("sd3", "teacher.weights=someone/sd3-turbo", "data.source=prompts.txt", "distil.ganWeight=0")
+                    + ["--until", "distil"], environment: environment)
+            #expect(run.exitCode == 0 && run.errors.contains("called turbo"), "\(run)")
+            let sample = try await sandbox.run(
+                "dmd2", ["sample", "someone/sd3-turbo", "--prompt", "a", "--steps", "1"], environment: environment)
+            #expect(sample.exitCode == 0, "\(sample)")
+
+            // The run knows the folder without the environment.
+            let export = ["checkpoint", "export", "run", "--role", "student", "--output"]
+            #expect(try await sandbox.run("dmd2", export + ["student"]).exitCode == 0)
+            let card = try String(contentsOfFile: sandbox.path("student/README.md"), encoding: .utf8)
+            #expect(card.contains("licence of someone/sd3-turbo applies") && card.contains("diffusers>=0.36"))
+            let onTeacher = try await sandbox.run("dmd2", export + [snapshot + "/text_encoder/model.safetensors"])
+            #expect(onTeacher.exitCode == 2 && onTeacher.errors.contains("teacher.weights"), "\(onTeacher)")
+        }
+
         @Test(
             "A student of prompts alone draws from its run and from its exported folder",
             arguments: ["sd3", "pixart", "dit"])

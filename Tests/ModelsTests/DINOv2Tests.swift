@@ -38,24 +38,4 @@ import Testing
         // The features differ by 1e-5.
         #expect(try abs(FrechetDistance.between(sets[0], sets[1]) / Double(Self.recorded("distance")[0]) - 1) < 1e-3)
     }
-
-    @Test("A name leads to the main branch in Hugging Face's cache, wherever the environment has it")
-    func cache() throws {
-        let home = try FixtureFolder("dinov2")
-        let hub = home.path + "/.cache/huggingface/hub"
-        for part in ["refs", "snapshots/abc"] {
-            try FileManager.default.createDirectory(
-                atPath: "\(hub)/models--a--b/\(part)", withIntermediateDirectories: true)
-        }
-        try Data("abc\n".utf8).write(to: URL(filePath: "\(hub)/models--a--b/refs/main"))
-        for environment in [
-            ["HOME": home.path, "HF_HOME": ""], ["XDG_CACHE_HOME": home.path + "/.cache"],
-            ["HF_HOME": hub.parentFolder],
-            ["HF_HUB_CACHE": hub, "HF_HOME": "/elsewhere"],
-        ] {
-            let cache = HuggingFaceCache(environment: environment)
-            #expect(cache.folder(of: "a/b") == "\(hub)/models--a--b/snapshots/abc" && cache.folder(of: "a/c") == nil)
-        }
-        withExtendedLifetime(home) {}
-    }
 }

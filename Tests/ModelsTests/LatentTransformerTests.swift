@@ -334,7 +334,7 @@ import Testing
     @Test(
         "Settings that are not implemented are refused with file, key and value",
         arguments: [
-            ("sd3", "scheduler/scheduler_config.json", "use_dynamic_shifting", "true"),
+            ("sd3", "scheduler/scheduler_config.json", "invert_sigmas", "true"),
             ("sd3", "scheduler/scheduler_config.json", "shift", "0"),
             ("sd3", "transformer/config.json", "qk_norm", "\"layer_norm\""),
             ("sd3", "transformer/config.json", "joint_attention_dim", "48"),

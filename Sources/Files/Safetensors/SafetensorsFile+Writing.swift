@@ -10,7 +10,7 @@ extension SafetensorsFile {
 
     /// Writes `tensors`, in the order given, straight from their memory, and hashes them meanwhile.
     ///
-    /// The elements have `type`: float32, or float16 rounded to nearest even. The content is on the disk when this
+    /// The elements have `type`: float32, or one of 16 bits rounded to nearest even. The content is on the disk when this
     /// returns. The name of a new file is on the disk only after its folder is flushed. Traps if two tensors share a
     /// name.
     package static func write(
@@ -25,7 +25,7 @@ extension SafetensorsFile {
         reached: (WritingProgress) throws(CheckpointError) -> Void
     ) throws(CheckpointError) -> (FileFingerprint, WritingSeconds) {
         let begun = ContinuousClock.now
-        let beginning = try beginning(tensors.map { ($0.name, $0.shape) }, as: type, metadata: metadata, path: path)
+        let beginning = try beginning(tensors.map { ($0.name, $0.shape, type) }, metadata: metadata, path: path)
         var file = try OutputFile(path: path)
         let hash = BackgroundHash(of: beginning, tensors, as: type)
         defer { hash.finish() }
@@ -58,12 +58,12 @@ extension SafetensorsFile {
 
     /// The bytes of a file before the values. The values follow in the order of `tensors`. Traps if two tensors share a
     /// name.
-    fileprivate static func beginning(
-        _ tensors: [(name: String, shape: [Int])], as type: SafetensorsType, metadata: [String: String], path: String
+    static func beginning(
+        _ tensors: [(name: String, shape: [Int], type: SafetensorsType)], metadata: [String: String], path: String
     ) throws(CheckpointError) -> [UInt8] {
         var header = SafetensorsHeader(metadata: metadata)
         var end = 0
-        for (name, shape) in tensors {
+        for (name, shape, type) in tensors {
             let start = end
             end += shape.reduce(type.byteCount, *)
             let entry = SafetensorsEntry(type: type, shape: shape, byteRange: start..<end)
@@ -81,33 +81,33 @@ extension SafetensorsFile {
 
 /// Writes a safetensors file one tensor after the other, so that memory need not hold all of them.
 package struct SafetensorsWriter: ~Copyable {
-    private let tensors: [(name: String, shape: [Int])]
-    private let type: SafetensorsType
+    private let tensors: [(name: String, shape: [Int], type: SafetensorsType)]
     private var writtenCount: Int
     private var file: OutputFile
     private var hasher: SHA256Hasher
 
-    /// Begins a file that will hold `tensors` in this order, as elements of `type`: float32 or float16.
+    /// Begins a file that will hold `tensors` in this order. Their types are float32, float16 or bfloat16.
     ///
     /// Traps if two tensors share a name.
     package init(
-        path: String, _ tensors: [(name: String, shape: [Int])], as type: SafetensorsType, metadata: [String: String]
+        path: String, _ tensors: [(name: String, shape: [Int], type: SafetensorsType)], metadata: [String: String]
     ) throws(CheckpointError) {
-        let beginning = try SafetensorsFile.beginning(tensors, as: type, metadata: metadata, path: path)
+        let beginning = try SafetensorsFile.beginning(tensors, metadata: metadata, path: path)
         var file = try OutputFile(path: path)
         try file.write(beginning)
         var hasher = SHA256Hasher()
         beginning.withUnsafeBytes { hasher.update($0) }
-        (self.tensors, self.type, writtenCount) = (tensors, type, 0)
+        (self.tensors, writtenCount) = (tensors, 0)
         self.file = file
         self.hasher = hasher
     }
 
     /// Writes the next tensor. Traps if `tensor` is not the next one of the list.
     package mutating func append(_ tensor: TensorView) throws(CheckpointError) {
+        let (name, shape, type) = tensors[writtenCount]
         precondition(
-            tensors[writtenCount] == (tensor.name, tensor.shape),
-            "SafetensorsWriter: \(tensor.name) \(tensor.shape) instead of \(tensors[writtenCount])")
+            (name, shape) == (tensor.name, tensor.shape),
+            "SafetensorsWriter: \(tensor.name) \(tensor.shape) instead of \(name) \(shape)")
         writtenCount += 1
         try tensor.forEachPiece(as: type) { bytes throws(CheckpointError) in
             hasher.update(bytes)
@@ -165,23 +165,25 @@ final class BackgroundHash: @unchecked Sendable {  // nobody reads the results b
 extension TensorView {
     /// Converts the tensor to `type` and passes its bytes to `body`, piece by piece.
     ///
-    /// Float16 is rounded to nearest even. Traps for types other than float32 and float16.
+    /// It rounds to nearest even. Traps for types other than float32, float16 and bfloat16.
     func forEachPiece<Failure>(
         as type: SafetensorsType, _ body: (UnsafeRawBufferPointer) throws(Failure) -> Void
     ) throws(Failure) {
         switch type {
         case .float32: try body(UnsafeRawBufferPointer(elements))
-        case .float16:
+        case .float16, .bfloat16:
             let countMax = 1 << 16
             for start in stride(from: 0, to: elements.count, by: countMax) {
-                let piece = elements[start..<min(start + countMax, elements.count)].map { Float16($0) }
+                let piece = elements[start..<min(start + countMax, elements.count)].map {
+                    type == .float16 ? Float16($0).bitPattern : ShortFloat.bfloat16($0)
+                }
                 // `withUnsafeBytes` cannot pass on a typed error, so the closure returns a result.
                 let result = piece.withUnsafeBytes { bytes in
                     Result { () throws(Failure) in try body(bytes) }
                 }
                 try result.get()
             }
-        case .bfloat16, .float64, .int64: preconditionFailure("TensorView: values are not written as \(type.rawValue)")
+        default: preconditionFailure("TensorView: values are not written as \(type.rawValue)")
         }
     }
 }

@@ -7,6 +7,8 @@ package final class SafetensorsFile: Sendable {
     package let entries: [String: SafetensorsEntry]
     /// Free text from the writer.
     package let metadata: [String: String]
+    /// The names in the file of the tensors that `entries` has under another name, or not at all.
+    package let changedNames: [String]
     private let file: InputFile
     private let dataOffset: Int
 
@@ -15,7 +17,10 @@ package final class SafetensorsFile: Sendable {
     static let lengthByteCount = 8
 
     /// Opens the file and reads its header.
-    package init(path: String) throws(CheckpointError) {
+    package convenience init(path: String) throws(CheckpointError) { try self.init(path: path) { $0 } }
+
+    /// The same, but `naming` gives each tensor its name, or nil to leave it out. If that name is taken, it keeps its own.
+    package init(path: String, naming: (String) -> String?) throws(CheckpointError) {
         file = try InputFile(path: path)
         guard file.byteCount >= Self.lengthByteCount else {
             throw .damaged(path: path, reason: "\(file.byteCount) bytes are too few for a safetensors file")
@@ -31,7 +36,13 @@ package final class SafetensorsFile: Sendable {
         let json = try file.bytes(at: Self.lengthByteCount, count: Int(length))
         do {
             let header = try SafetensorsHeader(json: json, dataByteCount: file.byteCount - dataOffset)
-            entries = header.entries
+            var named = header.entries
+            changedNames = named.keys.filter { naming($0) != $0 }.sorted()
+            for stored in changedNames {
+                let entry = named.removeValue(forKey: stored)
+                if let name = naming(stored) { named[named[name] == nil ? name : stored] = entry }
+            }
+            entries = named
             metadata = header.metadata
         } catch {
             throw .damaged(path: path, reason: error.reason)
@@ -59,8 +70,8 @@ package final class SafetensorsFile: Sendable {
         if let first = others.min() { throw .mismatch(path: path, reason: "it has an unexpected tensor \(first)") }
     }
 
-    /// Returns the values of a tensor. Throws if the file has no tensor with this name and element type. F16 and BF16
-    /// are read as `Float`.
+    /// Returns the values of a tensor. Throws if the file has no tensor with this name and element type. Floats of 8
+    /// and 16 bits are read as `Float`.
     package func values<Element: SafetensorsElement>(
         _ name: String, as type: Element.Type = Element.self
     ) throws(CheckpointError) -> [Element] {
@@ -111,14 +122,17 @@ package final class SafetensorsFile: Sendable {
         try file.read(into: stored, at: dataOffset + entry.byteRange.lowerBound)
         willConvert(UnsafeRawBufferPointer(stored))
         switch entry.type {
-        case .float32, .float64, .int64: break
-        case .float16: HalfPrecision.widen(memory, HalfPrecision.float)
-        case .bfloat16: HalfPrecision.widen(memory) { Float(bitPattern: UInt32($0) << 16) }
+        case .float16: ShortFloat.widen(memory, ShortFloat.float)
+        case .bfloat16: ShortFloat.widen(memory) { (bits: UInt16) in Float(bitPattern: UInt32(bits) << 16) }
+        case .e4m3, .e5m2, .e4m3fnuz, .e5m2fnuz:
+            let values = ShortFloat.values(ofFloat8: entry.type)
+            ShortFloat.widen(memory) { (byte: UInt8) in values[Int(byte)] }
+        default: break
         }
     }
 
     /// Overwrites `destinations`, which must be all tensors of the file, and returns the SHA-256 of the whole file.
-    /// Reads it once, from the beginning to the end.
+    /// Reads it once, from the beginning to the end, unless names were changed.
     package func readAll(into destinations: [TensorDestination]) throws(CheckpointError) -> String {
         try checkHolds(exactly: destinations.map { ($0.name, $0.shape) })
         var hasher = SHA256Hasher()
@@ -126,7 +140,19 @@ package final class SafetensorsFile: Sendable {
         // The tensors fill the rest of the file without gaps.
         let inOrder = destinations.map { (entries[$0.name]?.byteRange.lowerBound ?? 0, $0) }.sorted { $0.0 < $1.0 }
         for (_, destination) in inOrder { try read(destination) { hasher.update($0) } }
-        return hasher.finish()
+        return changedNames.isEmpty ? hasher.finish() : try sha256()
+    }
+
+    /// Writes a new file that has the tensors of `entries` under these names, with all their bits.
+    package func copy(to path: String) throws(CheckpointError) {
+        if changedNames.isEmpty { return try file.copy(to: path) }
+        let tensors = entries.sorted { $0.value.byteRange.lowerBound < $1.value.byteRange.lowerBound }
+        var output = try OutputFile(path: path)
+        try output.write(Self.beginning(tensors.map { ($0, $1.shape, $1.type) }, metadata: metadata, path: path))
+        for (_, entry) in tensors {
+            try output.write(entry.byteRange.count, of: file, at: dataOffset + entry.byteRange.lowerBound)
+        }
+        try output.finish()
     }
 
     private func entry(_ name: String, type: SafetensorsType) throws(CheckpointError) -> SafetensorsEntry {
@@ -177,36 +203,3 @@ package struct NamedTensor<Elements: RandomAccessCollection> {
 package typealias TensorView = NamedTensor<UnsafeBufferPointer<Float>>
 /// A tensor to be read: the memory that is overwritten. What is read must have exactly its shape.
 package typealias TensorDestination = NamedTensor<UnsafeMutableBufferPointer<Float>>
-
-/// Converts between 16-bit values in files and 32-bit values in memory.
-enum HalfPrecision {
-    /// Converts the 16-bit values in the second half of `memory` to floats, which then fill all of it.
-    @inline(always)
-    static func widen(_ memory: UnsafeMutableRawBufferPointer, _ value: (UInt16) -> Float) {
-        let (count, run) = (memory.count / 4, 4096)
-        let floats = memory.assumingMemoryBound(to: Float.self)
-        // Float i ends at byte 4i + 4. Value i + 1 begins at byte 2 count + 2i + 2, which is never before that. The compiler
-        // only uses vectors for a copy of the values.
-        withUnsafeTemporaryAllocation(of: UInt16.self, capacity: run) { values in
-            for start in stride(from: 0, to: count, by: run) {
-                let length = min(run, count - start)
-                UnsafeMutableRawBufferPointer(values).copyMemory(
-                    from: UnsafeRawBufferPointer(rebasing: memory[(2 * (count + start))...].prefix(2 * length)))
-                for index in 0..<length { floats[start &+ index] = value(values[index]) }
-            }
-        }
-    }
-
-    /// The value of an IEEE 754 binary16, without a branch. Swift's own conversion is slow here, because this module is built
-    /// for all processors.
-    @inline(always)
-    static func float(binary16 half: UInt16) -> Float {
-        let bits = UInt32(half)
-        let exponent = bits & 0x7C00
-        let small = (Float(Int32(truncatingIfNeeded: bits & 0x3FF)) * 0x1p-24).bitPattern
-        // The exponents' biases are 15 and 127. Infinity and NaN have the largest exponent, 31 and 255.
-        let shift: UInt32 = exponent == 0x7C00 ? 255 - 31 : 127 - 15
-        let large = (bits & 0x7FFF) << 13 &+ shift << 23
-        return Float(bitPattern: (bits & 0x8000) << 16 | (exponent == 0 ? small : large))
-    }
-}

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The element types of the safetensors format that we read, under the format's names.
+/// The element types of the safetensors format, under the format's names.
 package enum SafetensorsType: String, Codable, Sendable {
     case float32 = "F32"
     case float64 = "F64"
@@ -8,21 +8,27 @@ package enum SafetensorsType: String, Codable, Sendable {
     case float16 = "F16"
     /// The upper half of a binary32.
     case bfloat16 = "BF16"
+    /// Numbers of 8 bits, by the bits of their exponent and mantissa: see ``ShortFloat``.
+    case e4m3 = "F8_E4M3", e5m2 = "F8_E5M2", e4m3fnuz = "F8_E4M3FNUZ", e5m2fnuz = "F8_E5M2FNUZ"
+    /// A sound file may have these too. Nothing reads their values.
+    case bool = "BOOL", int8 = "I8", uint8 = "U8", e8m0 = "F8_E8M0", int16 = "I16", uint16 = "U16"
+    case int32 = "I32", uint32 = "U32", uint64 = "U64", complex64 = "C64"
 
     /// Bytes per element.
     package var byteCount: Int {
         switch self {
-        case .float16, .bfloat16: 2
-        case .float32: 4
-        case .float64, .int64: 8
+        case .e4m3, .e5m2, .e4m3fnuz, .e5m2fnuz, .bool, .int8, .uint8, .e8m0: 1
+        case .float16, .bfloat16, .int16, .uint16: 2
+        case .float32, .int32, .uint32: 4
+        case .float64, .int64, .uint64, .complex64: 8
         }
     }
 
-    /// True if float32 can hold all values of this type. Such tensors are read as float32.
+    /// True for floating-point numbers that float32 can hold. Such tensors are read as float32.
     package var isReadAsFloat32: Bool {
         switch self {
-        case .float32, .float16, .bfloat16: true
-        case .float64, .int64: false
+        case .float32, .float16, .bfloat16, .e4m3, .e5m2, .e4m3fnuz, .e5m2fnuz: true
+        default: false
         }
     }
 }
@@ -105,7 +111,7 @@ extension SafetensorsHeader {
 
     private static func checked(_ entry: EntryRecord, dataByteCount: Int) throws(Fault) -> SafetensorsEntry {
         guard let type = SafetensorsType(rawValue: entry.dtype) else {
-            throw Fault(reason: "element type \(entry.dtype) is not one of F32, F16, BF16, F64, I64")
+            throw Fault(reason: "element type \(entry.dtype) is unknown")
         }
         guard entry.dataOffsets.count == 2, entry.dataOffsets[0] >= 0, entry.dataOffsets[0] <= entry.dataOffsets[1],
             entry.dataOffsets[1] <= dataByteCount

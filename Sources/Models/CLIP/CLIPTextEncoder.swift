@@ -79,18 +79,26 @@ extension CLIPTextEncoder {
         _ files: [SafetensorsFile], precision: DMDKernels.ElementType = .float32
     ) throws(CheckpointError) -> NetworkWeights {
         try NetworkWeights(
-            layout, precision: precision, files, ignoring: Self.positions, storedName: Self.storedName(in: files))
+            layout, precision: precision, files, ignoring: Self.unused(in: files),
+            storedName: Self.storedName(in: files))
     }
 
     /// Throws the same errors as `loadWeights`, but reads no weights.
     func checkWeights(_ files: [SafetensorsFile]) throws(CheckpointError) {
         try NetworkWeights.places(
-            of: layout, in: files, ignoring: Self.positions, storedName: Self.storedName(in: files))
+            of: layout, in: files, ignoring: Self.unused(in: files), storedName: Self.storedName(in: files))
     }
 
     private static let prefix = "text_model."
-    /// Some versions store the numbers 0...76.
-    private static let positions: Set = ["embeddings.position_ids", prefix + "embeddings.position_ids"]
+
+    /// Some versions store the numbers 0...76, and a file of a whole CLIP has more than this encoder.
+    private static func unused(in files: [SafetensorsFile]) -> Set<String> {
+        let others = ["text_projection.", "logit_scale", "vision_model.", "visual_projection."]
+        return Set(
+            files.flatMap(\.entries.keys).filter {
+                $0.hasSuffix(".position_ids") || others.contains(where: $0.hasPrefix)
+            })
+    }
 
     /// Some versions leave out the first part of the names.
     private static func storedName(in files: [SafetensorsFile]) -> (String) -> String {

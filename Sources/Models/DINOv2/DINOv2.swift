@@ -26,8 +26,7 @@ package struct DINOv2 {
 
     /// Opens a folder, or a model in Hugging Face's cache by its name. The first picture reads the weights.
     package init(_ place: String) throws(ModelFolderError) {
-        let isName = place.wholeMatch(of: /\w[\w.-]*\/[\w.-]+/) != nil && !FileManager.default.fileExists(atPath: place)
-        guard let folder = isName ? HuggingFaceCache().folder(of: place) : place else { throw .notInCache(name: place) }
+        let folder = try HuggingFaceCache().place(of: place)
         guard FileManager.default.fileExists(atPath: "\(folder)/config.json") else {
             throw .otherForm(
                 path: place, cure: "is no folder with the config.json of a DINOv2; name one, or facebook/dinov2-small")
@@ -68,12 +67,9 @@ package struct DINOv2 {
         }
         norm = LayerNormalizationLayer(&layout, "layernorm", channels: channels, epsilon: ModulatedBlock.epsilon)
         let paths = try WeightFiles(in: folder, stem: "model").paths
-        do throws(CheckpointError) {
-            weights = try NetworkWeights(
-                layout, precision: .float32, savesMemory: false, in: paths.map(SafetensorsFile.init(path:)),
-                ignoring: ["embeddings.mask_token"])
-        } catch {
-            throw ModelFolderError(error)
+        weights = try SafetensorsFile.reading(paths) { [layout] files throws(CheckpointError) in
+            try NetworkWeights(
+                layout, precision: .float32, savesMemory: false, in: files, ignoring: ["embeddings.mask_token"])
         }
     }
 

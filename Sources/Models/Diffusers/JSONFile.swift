@@ -11,6 +11,13 @@ package struct JSONFile {
 
     package init(_ path: String) throws(ModelFolderError) {
         self.path = path
+        // transformers saves only the adapter of a network that has one.
+        if !DurableFolder.isFile(path), DurableFolder.isFile(path.parentFolder + "/adapter_config.json") {
+            throw .otherForm(
+                path: path.parentFolder,
+                cure: "has only a LoRA adapter, without its network; save the pipeline again after fuse_lora() and "
+                    + "unload_lora_weights()")
+        }
         values = try Self.decode(path)
     }
 
@@ -44,6 +51,13 @@ package struct JSONFile {
             value.elements.count == 2 && !value.elements.contains(.null)
                 && key.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" }
         }.keys.sorted()
+    }
+
+    /// The pipeline of a model's index that draws pictures of texts. Those that change a picture, or guide in another way,
+    /// have the same parts.
+    var pipelineName: String {
+        guard case .text(let name) = values["_class_name"] else { return "" }
+        return ["Img2Img", "Inpaint", "Legacy", "PAG"].reduce(name) { $0.replacing($1, with: "") }
     }
 
     /// Refuses the file unless each key has the given value, the only one that is implemented.

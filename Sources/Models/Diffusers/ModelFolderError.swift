@@ -4,14 +4,15 @@ import DMDFiles
 package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertible {
     /// There is no folder, or it does not hold a model.
     case notModel(path: String)
-    /// Neither a folder nor a model in Hugging Face's cache has this name.
-    case notInCache(name: String)
+    /// Neither a folder nor a model in Hugging Face's cache has this name. `cache` is the folder that was searched.
+    case notInCache(name: String, revision: String?, cache: String)
     /// A model of classes got a prompt that names none, or several. `cure` says what would do.
     case noClass(path: String, prompt: String, cure: String)
     /// A file is not there, or this user may not read it.
     case missing(path: String)
-    /// The weights of a part are only there in PyTorch's old format, which can carry foreign code.
-    case pickled(path: String)
+    /// The weights of a part are only there in PyTorch's old format, which can carry foreign code. `names` are its
+    /// files, without `.bin`.
+    case pickled(path: String, names: [String])
     /// A clone was made without git-lfs, so only a small text is there in place of a file.
     case notDownloaded(path: String)
     /// The weights of a network that must be in one file are in several.
@@ -32,14 +33,20 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
         switch self {
         case .notModel(let path):
             "\(path) is not the folder of a model, as it has no model_index.json; correct the path"
-        case .notInCache(let name):
-            "\(name) is neither a folder nor in Hugging Face's cache; correct the path, or run: hf download \(name)"
+        case .notInCache(let name, let revision, let cache):
+            "\(name)\(revision.map { "@" + $0 } ?? ""): there is no such file or folder, and no such model in Hugging "
+                + "Face's cache \(cache); correct the path or HF_HUB_CACHE, or run: hf download \(name)"
+                + (revision.map { " --revision " + $0 } ?? "")
         case .noClass(let path, let prompt, let cure):
             "\(path) draws classes, and \(prompt.debugDescription) does not name one; write \(cure)"
         case .missing(let path):
             "\(path) is missing or cannot be read; copy the model's whole folder again, or check its permissions"
-        case .pickled(let path):
-            "\(path) has only .bin weights; for each, run: scripts/convert_checkpoint.py NAME.bin NAME.safetensors"
+        case .pickled(let path, let names):
+            "\(path) has only .bin weights; convert them: "
+                + names.map { name in
+                    let (old, new) = ("\(path)/\(name).bin".forShell, "\(path)/\(name).safetensors".forShell)
+                    return "\(ShippedScript.convertCheckpoint.command) \(old) \(new)"
+                }.joined(separator: " && ")
         case .notDownloaded(let path):
             "\(path) is only a Git LFS pointer; download the model with `hf download`, or run `git lfs pull` in its folder"
         case .inParts(let path):
@@ -52,9 +59,24 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
         case .damaged(let path, let reason):
             "\(path) is damaged: \(reason); copy it again from its origin"
         case .mismatch(let path, let reason):
-            "\(path) does not fit the config.json beside it: \(reason); copy both again from one model"
+            "\(path) does not fit the config.json beside it: \(reason); use the config.json that was saved with these "
+                + "weights, or save both with save_pretrained"
         case .unsupported(let path, let key, let value, let supported):
-            "\(path): \(key) is \(value ?? "absent"), but dmd2 supports only \(supported); choose another model"
+            "\(path): \(key) is \(value ?? "absent"), but dmd2 supports only \(supported); "
+                + Self.cure(ofKey: key, in: path)
+        }
+    }
+
+    /// People exchange the scheduler, the pipeline or a part of a model, and save the result. The networks stay the same.
+    private static func cure(ofKey key: String, in path: String) -> String {
+        if path.hasSuffix("/scheduler_config.json") {
+            "unless the model was trained like this, replace the file by that of the model that it came from"
+        } else if !path.hasSuffix("/model_index.json") {
+            "choose another model"
+        } else if key == "_class_name" {
+            "if the folder has the parts of such a pipeline, write its name there"
+        } else {
+            "if this part was exchanged or left out, save the pipeline with the original one"
         }
     }
 }

@@ -7,10 +7,6 @@ import Foundation
 /// `model.fp16.safetensors`. Large networks are in several files, which an index lists.
 struct WeightFiles {
     let paths: [String]
-    /// The file that lists the others; nil if there is a single file.
-    let index: String?
-    /// The name that the file, or the index, has without a variant.
-    let plainName: String
 
     /// The beginning of the names that diffusers gives to weights.
     static let diffusersStem = "diffusion_pytorch_model"
@@ -20,43 +16,46 @@ struct WeightFiles {
     ///
     /// Throws: if there are none. `stem` is the beginning of their names.
     init(in folder: String, stem: String) throws(ModelFolderError) {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        let choices = names.compactMap { Choice($0, stem: stem) }.sorted { $0.rank < $1.rank }
-        var first: WeightFiles?
+        let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
+        // What was converted from the .bin files of transformers keeps their names.
+        let choices = [stem, "pytorch_" + stem].flatMap { stem in
+            names.compactMap { Choice($0, stem: stem) }.sorted { $0.rank < $1.rank }
+        }
+        var first: [String]?
         for choice in choices {
-            let path = "\(folder)/\(choice.name)"
-            let files =
-                choice.isIndex
-                ? WeightFiles(
-                    paths: Set(try JSONFile(path).texts("weight_map")).sorted().map { "\(folder)/\($0)" }, index: path,
-                    plainName: "\(stem).safetensors.index.json")
-                : WeightFiles(paths: [path], index: nil, plainName: "\(stem).safetensors")
-            if files.paths.allSatisfy({ FileManager.default.isReadableFile(atPath: $0) && !LFSPointer.isAt($0) }) {
-                self = files
+            let listed =
+                choice.isIndex ? try JSONFile("\(folder)/\(choice.name)").texts("weight_map") : [choice.name]
+            let files = Set(listed).sorted().map { "\(folder)/\($0)" }
+            if files.allSatisfy({ FileManager.default.isReadableFile(atPath: $0) && !LFSPointer.isAt($0) }) {
+                paths = files
                 return
             }
             first = first ?? files
         }
-        // The error will name what is missing.
-        if let first {
-            self = first
-            return
-        }
         let others = names.filter { $0.hasSuffix(".safetensors") }
-        if others.contains(where: { $0.contains("-of-") }) {
-            throw .missing(path: "\(folder)/\(stem).safetensors.index.json")
-        }
         // Some people give the file a name of their own.
-        if others.count == 1 {
-            self.init(paths: ["\(folder)/\(others[0])"], index: nil, plainName: "\(stem).safetensors")
+        let own = Self.parts(among: others) ?? (others.count == 1 ? others : nil)
+        // If files are missing, the error of their reader will name them.
+        if let found = first ?? own?.map({ "\(folder)/\($0)" }) {
+            paths = found
             return
         }
-        if names.contains(where: { $0.hasSuffix(".bin") }) { throw .pickled(path: folder) }
+        let pickles = names.filter { $0.hasSuffix(".bin") }.map { String($0.dropLast(".bin".count)) }
+        let ofModel = pickles.filter { $0.contains("model") }
+        if !pickles.isEmpty { throw .pickled(path: folder, names: ofModel.isEmpty ? pickles : ofModel) }
         throw .missing(path: "\(folder)/\(stem).safetensors")
     }
 
-    private init(paths: [String], index: String?, plainName: String) {
-        (self.paths, self.index, self.plainName) = (paths, index, plainName)
+    /// The name of one of several files, whose `number` begins at 1.
+    static func name(_ stem: some StringProtocol, part number: Int, of count: Int) -> String {
+        "\(stem)-" + String(format: "%05d-of-%05d.safetensors", number, count)
+    }
+
+    /// The names of all parts of a network without an index, also of those that are missing. Nil if there is no part.
+    private static func parts(among names: [String]) -> [String]? {
+        let found = names.lazy.compactMap { $0.wholeMatch(of: /(.+)-\d{5}-of-(\d{5})\.safetensors/) }.first
+        guard let found, let count = Int(found.2), count > 0 else { return nil }
+        return (1...count).map { name(found.1, part: $0, of: count) }
     }
 
     /// A file of weights or an index, by its name: `STEM.safetensors`, `STEM.VARIANT.safetensors`,
@@ -121,11 +120,11 @@ package enum SingleFileModel {
         guard isPickled || endings.contains((path as NSString).pathExtension.lowercased()) else { return nil }
         if let cure = cure(path, names: String(decoding: start, as: Unicode.ASCII.self)) { return cure }
         if path.lowercased().hasSuffix(".pkl") {
-            return "is a pickle; if it is from EDM, this makes a teacher of it: scripts/convert-edm-pickle.py "
-                + "\(quoted(path)) teacher.safetensors"
+            return "is a pickle; if it is from EDM, this makes a teacher of it: "
+                + "\(ShippedScript.convertEDMPickle.command) \(path.forShell) teacher.safetensors"
         }
         return "is a file of PyTorch; if it is a whole Stable Diffusion, this makes a folder of it: "
-            + command(path, "model") + "; for another network, use scripts/convert_checkpoint.py"
+            + command(path, "model") + "; for another network, use \(ShippedScript.convertCheckpoint.command)"
     }
 
     /// `names` has the names of the tensors. Nil if they may be those of this project.
@@ -154,12 +153,7 @@ package enum SingleFileModel {
     }
 
     private static func command(_ path: String, _ folder: String, _ option: String? = nil) -> String {
-        (["scripts/convert-model", quoted(path), folder] + [option].compactMap(\.self)).joined(separator: " ")
-    }
-
-    /// A path as a shell reads it.
-    private static func quoted(_ path: String) -> String {
-        let isPlain = path.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-+=:,@%".contains($0)) }
-        return isPlain ? path : "'" + path.replacing("'", with: "'\\''") + "'"
+        ([ShippedScript.convertModel.command, path.forShell, folder] + [option].compactMap(\.self)).joined(
+            separator: " ")
     }
 }

@@ -1,15 +1,26 @@
 import DMDFiles
 
-/// Opens one that comes with the programs, a file of TAESD, or that of a model's folder.
+/// Opens one that comes with the programs, a file or folder of TAESD, or that of a model's folder.
 package func openAutoencoder(_ place: String) throws -> any Autoencoder {
-    ModelFolder.exists(place)
-        ? try ModelFolder(path: place).autoencoder()
-        : try TinyAutoencoder(SafetensorsFile(path: ShippedWeights.path(of: place)))
+    let path = try autoencoderPath(place)
+    return ModelFolder.exists(path)
+        ? try ModelFolder(path: path).autoencoder() : try TinyAutoencoder(SafetensorsFile(weights: path))
 }
 
 /// Identifies the weights of the same autoencoder.
 package func autoencoderSHA256(_ place: String) throws -> String {
-    ModelFolder.exists(place)
-        ? try ModelFiles(path: place).sha256(of: "vae")
-        : try SafetensorsFile(path: ShippedWeights.path(of: place)).sha256()
+    let path = try autoencoderPath(place)
+    return ModelFolder.exists(path)
+        ? try ModelFiles(path: path).sha256(of: "vae") : try SafetensorsFile(path: path).sha256()
+}
+
+/// The file of the same autoencoder, or the folder of its model. A folder may be named as in Hugging Face's cache.
+package func autoencoderPath(_ place: String) throws(ModelFolderError) -> String {
+    let path = try HuggingFaceCache().place(of: ShippedWeights.path(of: place))
+    guard DurableFolder.isFolder(path), !ModelFolder.exists(path) else { return path }
+    guard (try? JSONFile("\(path)/config.json"))?["_class_name"] == "AutoencoderTiny" else {
+        throw .otherForm(
+            path: path, cure: "is neither the folder of TAESD nor that of a whole model; name one of these")
+    }
+    return try WeightFiles(in: path, stem: WeightFiles.diffusersStem).paths[0]
 }

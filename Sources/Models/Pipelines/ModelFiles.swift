@@ -23,19 +23,15 @@ package struct ModelFiles: Sendable, Equatable {
     package func reading<Result>(
         _ part: String, _ body: ([SafetensorsFile]) throws(CheckpointError) -> Result
     ) throws(ModelFolderError) -> Result {
-        let files = try weights(of: part).paths.map { path throws(ModelFolderError) in
-            do throws(CheckpointError) { return try SafetensorsFile(path: path) } catch {
-                throw ModelFolderError(error)
-            }
-        }
-        do throws(CheckpointError) { return try body(files) } catch { throw ModelFolderError(error) }
+        try SafetensorsFile.reading(weights(of: part).paths, body)
     }
 
     func weights(of part: String) throws(ModelFolderError) -> WeightFiles {
-        // transformers and diffusers have different names.
-        try WeightFiles(
-            in: "\(path)/\(part)", stem: part.hasPrefix("text_encoder") ? "model" : WeightFiles.diffusersStem)
+        try WeightFiles(in: "\(path)/\(part)", stem: Self.stem(of: part))
     }
+
+    /// The beginning of the names of a part's weights. transformers and diffusers have different ones.
+    static func stem(of part: String) -> String { part.hasPrefix("text_encoder") ? "model" : WeightFiles.diffusersStem }
 
     /// Identifies the weights of a part: the SHA-256 of its file or, of several, of their hashes.
     package func sha256(of part: String) throws(ModelFolderError) -> String {
@@ -52,21 +48,5 @@ package struct ModelFiles: Sendable, Equatable {
 
     private static func hash(of hashes: [String]) -> String {
         Array(hashes.joined().utf8).withUnsafeBytes { SHA256Hasher.hash(of: $0) }
-    }
-
-    /// The files of a part, and their names without a variant; none if the part is missing.
-    ///
-    /// Publishers often add the same weights in other formats. Only those that this program reads are among them.
-    func all(of part: String) throws(ModelFolderError) -> [(path: String, name: String)] {
-        let folder = "\(path)/\(part)"
-        guard has(part), part == "vae" || part.hasPrefix("text_encoder") else {
-            let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-            return names.sorted().map { ("\(folder)/\($0)", $0) }
-        }
-        let weights = try weights(of: part)
-        let parts = weights.index == nil ? [] : weights.paths
-        // The index names its parts, so these keep their names.
-        return parts.map { ($0, ($0 as NSString).lastPathComponent) }
-            + [(weights.index ?? weights.paths[0], weights.plainName), ("\(folder)/config.json", "config.json")]
     }
 }

@@ -17,12 +17,13 @@ package struct ModelFolder: Sendable {
     /// Makes the weights of the denoiser from those in the folder.
     private var distilled: @Sendable (NetworkWeights) -> NetworkWeights = { $0 }
 
+    /// Opens a folder, or a model in Hugging Face's cache by its name.
     package init(path: String) throws(ModelFolderError) {
+        let path = try HuggingFaceCache().place(of: path)
         guard Self.exists(path) else { throw .notModel(path: path) }
         files = ModelFiles(path: path)
         let index = try files.json("model_index.json")
-        guard let kind = Pipelines.all.first(where: { $0.classNames.contains { index["_class_name"] == .text($0) } })
-        else {
+        guard let kind = Pipelines.all.first(where: { $0.classNames.contains(index.pipelineName) }) else {
             let known = Pipelines.all.flatMap { $0.classNames }.joined(separator: " or ")
             throw index.refusal("_class_name", supported: known)
         }
@@ -42,6 +43,24 @@ package struct ModelFolder: Sendable {
     }
 
     package var path: String { files.path }
+
+    /// What people call the model: its name on Hugging Face if it lies in the cache, or else that of its folder.
+    package var name: String {
+        HuggingFaceCache.name(at: path) ?? URL(filePath: path).standardizedFileURL.lastPathComponent
+    }
+
+    /// The paths of the weights of denoiser, text encoders and autoencoder, as far as they are found.
+    package var weightPaths: [String] {
+        ([pipeline.denoiserFolder, "vae"] + pipeline.textEncoders.folders).flatMap {
+            (try? files.weights(of: $0).paths) ?? []
+        }
+    }
+
+    /// What people should know about a folder that works, but may not be what they meant.
+    package var doubts: [(fact: String, advice: String)] {
+        let adapters = weightPaths.lazy.compactMap { try? SafetensorsFile(weights: $0).doubtAboutAdapters }.first
+        return [pipeline.doubt, adapters].compactMap(\.self)
+    }
 
     /// True if the path is a folder of this format, even if the model is not supported or files are missing.
     package static func exists(_ path: String) -> Bool { ModelFiles.exist(at: path) }
@@ -136,7 +155,7 @@ package struct ModelFolder: Sendable {
 
     /// Why the model is a poor teacher: it draws in a few steps already. Nil if nothing speaks for that.
     ///
-    /// Schedulers of such models look like those of others. So only the name of the folder, and those that its files
+    /// Schedulers of such models look like those of others. So only its name, and those that its files
     /// remember, can tell.
     package var signOfStudent: String? {
         if scheduler.isStudent { return "is itself a student, which draws in a few steps (\(scheduler.className))" }
@@ -144,7 +163,9 @@ package struct ModelFolder: Sendable {
             guard case .text(let name) = (try? files.json(file))?["_name_or_path"] else { return nil }
             return name
         }
-        let names = [URL(filePath: path).resolvingSymlinksInPath().lastPathComponent] + remembered
+        // The name of its owner says nothing about a model.
+        let own = name.firstIndex(of: "/").map { String(name[$0...]) } ?? name
+        let names = [own, URL(filePath: path).resolvingSymlinksInPath().lastPathComponent] + remembered
         let words = names.flatMap { $0.lowercased().split { !$0.isLetter } }
         return ["turbo", "lightning", "lcm", "hyper", "dmd"].first { words.contains(Substring($0)) }
             .map { "seems to be made for a few steps, because it is called \($0)" }

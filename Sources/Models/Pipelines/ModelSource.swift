@@ -8,11 +8,11 @@ package enum ModelSource: Sendable {
     case model(ModelFolder)
 
     /// Nil for anything else, such as the folder of a run or its configuration. The path may also name weights that come
-    /// with the programs.
+    /// with the programs, or a model in Hugging Face's cache.
     ///
     /// Throws: if it is a model in a form that is not read, or if files of the model are missing.
-    package init?(path: String) throws(ModelFolderError) {
-        let path = ShippedWeights.path(of: path)
+    package init?(path given: String) throws(ModelFolderError) {
+        let path = try HuggingFaceCache().place(of: ShippedWeights.path(of: given))
         if let folder = try UNet2DFolder(path: path) {
             self = .weights(path: folder.weights, folder)
             return
@@ -22,6 +22,8 @@ package enum ModelSource: Sendable {
             self = .model(try ModelFolder(path: path))
         } else if path.hasSuffix(".safetensors") {
             self = .weights(path: path, nil)
+        } else if path != given, HuggingFaceCache.name(at: path) != nil {
+            throw .notModel(path: path)
         } else {
             return nil
         }

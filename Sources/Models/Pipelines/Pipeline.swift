@@ -28,7 +28,7 @@ package protocol Pipeline: Sendable {
     /// Throws the same errors, but reads no weights.
     func checkAutoencoder() throws(ModelFolderError)
 
-    /// The guidance with which a teacher draws unless somebody asks for another.
+    /// The guidance with which a teacher draws unless somebody asks for another: that of diffusers.
     var standardGuidance: Float { get }
     /// What changes in the denoiser's `config.json` for a student of latents with this side.
     func studentConfiguration(resolution: Int) -> [String: JSONValue]
@@ -38,6 +38,8 @@ package protocol Pipeline: Sendable {
     var configurationName: String? { get }
     /// What people should know about a folder that works, but may not be what they meant.
     var doubt: (fact: String, advice: String)? { get }
+    /// Nil unless the model draws classes, which its prompts then name.
+    var classes: ModelClasses? { get }
 }
 
 extension Pipeline {
@@ -49,6 +51,7 @@ extension Pipeline {
     package var usage: DiffusersUsage { DiffusersUsage() }
     package var configurationName: String? { nil }
     package var doubt: (fact: String, advice: String)? { nil }
+    package var classes: ModelClasses? { nil }
 }
 
 /// A pipeline with an `AutoencoderKL` in its folder `vae`.
@@ -85,6 +88,8 @@ package struct DiffusersUsage: Sendable {
     package var prompt = "a red fox in the snow", argument = "\"a red fox in the snow\""
     /// Further arguments of `from_pretrained`, and of the call.
     package var loading: [String] = [], drawing: [String] = []
+    /// The first version of diffusers that draws as the student was trained, if earlier ones read its folder too.
+    package var leastVersion: String?
 }
 
 /// The sizes of a model's latents.

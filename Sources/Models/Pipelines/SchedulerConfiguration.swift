@@ -121,7 +121,8 @@ extension SchedulerConfiguration {
     /// The classes that make noisy images as √ā x0 + √(1 - ā) eps. A teacher is sampled by DDIM whatever its
     /// class, except for DPM-Solver++ with the betas of DDPM, as in PixArt.
     private static let classes: [JSONValue] = [
-        "DDIMScheduler", "DDPMScheduler", "DEISMultistepScheduler", "DPMSolverMultistepScheduler",
+        "DDIMScheduler", "DDIMParallelScheduler", "DDPMScheduler", "DDPMParallelScheduler", "DEISMultistepScheduler",
+        "DPMSolverMultistepScheduler", "SASolverScheduler", "TCDScheduler",
         "DPMSolverSDEScheduler", "DPMSolverSinglestepScheduler", "EulerAncestralDiscreteScheduler",
         "EulerDiscreteScheduler", "HeunDiscreteScheduler", "KDPM2AncestralDiscreteScheduler",
         "KDPM2DiscreteScheduler", "LCMScheduler", "LMSDiscreteScheduler", "PNDMScheduler", "UniPCMultistepScheduler",
@@ -140,7 +141,7 @@ extension SchedulerConfiguration {
         (levels, self.betas) = (try Self.levels(file, betas), betas)
         try file.require(["num_train_timesteps": .number(Double(levels))])
         prediction = try file.prediction()
-        if name == "LCMScheduler" {
+        if name == "LCMScheduler" || name == "TCDScheduler" {
             let steps = file["original_inference_steps"] == nil ? 50 : try file.count("original_inference_steps")
             guard steps <= levels else {
                 throw file.refusal("original_inference_steps", supported: "a number up to \(levels)")

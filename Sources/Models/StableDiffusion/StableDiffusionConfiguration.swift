@@ -14,7 +14,7 @@ package struct StableDiffusionConfiguration: Sendable, Equatable {
     /// Reads the files of `folder`, but neither tokenizers nor weights.
     package init(folder: String) throws(ModelFolderError) {
         let index = try JSONFile("\(folder)/model_index.json")
-        let isXL = index["_class_name"] == "StableDiffusionXLPipeline"
+        let isXL = index.pipelineName == "StableDiffusionXLPipeline"
         try index.require([
             "text_encoder": ["transformers", "CLIPTextModel"], "unet": ["diffusers", "UNet2DConditionModel"],
             "vae": ["diffusers", "AutoencoderKL"],

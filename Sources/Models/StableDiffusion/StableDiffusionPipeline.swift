@@ -13,6 +13,7 @@ package struct StableDiffusionPipeline: VariationalPipeline {
 
     package var denoiser: any NetworkFamily { StableDiffusionFamily(unet: configuration.unet) }
     package var scheduler: any Scheduler { configuration.scheduler }
+    package var standardGuidance: Float { configuration.unet.addedCondition == nil ? 7.5 : 5 }
     package var vae: AutoencoderConfiguration { configuration.autoencoder }
     package var latents: LatentShape { configuration.unet.latents(pixelsPerLatent: vae.pixelsPerLatent) }
 

@@ -11,6 +11,7 @@ struct StableDiffusion3Pipeline: VariationalPipeline {
     let denoiser: any NetworkFamily
     let latents: LatentShape
     let scheduler: any Scheduler
+    let standardGuidance: Float = 7
     let configurationName: String? = "sd3"
     let doubt: (fact: String, advice: String)?
     private let encoders: StableDiffusion3TextEncoders
@@ -37,12 +38,15 @@ struct StableDiffusion3Pipeline: VariationalPipeline {
         encoders = try StableDiffusion3TextEncoders(files, for: file)
         latents = shape.latents(vae, largestSide: configuration.positionSide * TransformerShape.patch)
         denoiser = LatentTransformerFamily(shape, latents) { StableDiffusion3Transformer($0, configuration) }
-        scheduler = try FlowScheduler(files.json("scheduler/scheduler_config.json"))
+        scheduler = try FlowScheduler(
+            files.json("scheduler/scheduler_config.json"), patchSide: latents.side / TransformerShape.patch)
     }
 
-    /// Without these arguments, diffusers fails to read a folder that has no T5.
+    /// Without these arguments, diffusers fails to read a folder that has no T5. Before 0.34 it takes Euler steps with a
+    /// student, and before 0.36 it puts 77 tokens of zeros in the place of T5.
     var usage: DiffusersUsage {
-        DiffusersUsage(loading: encoders.t5 == nil ? ["text_encoder_3=None", "tokenizer_3=None"] : [])
+        DiffusersUsage(
+            loading: encoders.t5 == nil ? ["text_encoder_3=None", "tokenizer_3=None"] : [], leastVersion: "0.36")
     }
 }
 

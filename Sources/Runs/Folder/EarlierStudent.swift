@@ -5,7 +5,7 @@ extension OwnedRunFolder {
     /// Makes room for another student, because the teacher trains on after these steps.
     ///
     /// The run as it was stays in the folder `teacher-STEP` inside this one, which commands take like any run folder. Both share
-    /// the files that never change, so it takes no space. Returns what to tell the user; nil if there was no student. Call this
+    /// checkpoints and prepared data, which never change, so it takes little space. Returns what to tell the user; nil if there was no student. Call this
     /// before the journal is opened.
     package func makeRoom(forTeacherAfter step: Int) throws -> String? {
         guard layout.hasSaved(.distil) else {
@@ -22,7 +22,9 @@ extension OwnedRunFolder {
         let files = FileManager.default
         try DurableFolder.create(aside.path)
         for source in shared + results where files.fileExists(atPath: source) {
-            try layout.link(source, to: aside.path + source.dropFirst(layout.path.count))
+            let target = aside.path + source.dropFirst(layout.path.count)
+            // People edit files such as run.yaml.
+            try DurableFolder.isFolder(source) ? layout.link(source, to: target) : AtomicFile.copy(source, to: target)
         }
         if files.fileExists(atPath: layout.journal) {
             try AtomicFile.remove(aside.journal)

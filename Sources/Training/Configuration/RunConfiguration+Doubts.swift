@@ -6,7 +6,7 @@ import Foundation
 extension RunConfiguration {
     /// What makes a poor student, though a run can use it.
     package var doubts: [(fact: String, advice: String)] {
-        [teacherDoubt, teacher.model?.pipeline.doubt, teacherAverageDoubt, studentAverageDoubt].compactMap { $0 }
+        (teacher.model?.doubts ?? []) + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt].compactMap { $0 }
     }
 
     /// A moving average starts at the untrained weights, and keeps decay^updates of them. This share spoils it.

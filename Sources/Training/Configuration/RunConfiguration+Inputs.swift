@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDDiffusion
+import DMDModels
 import DMDRuns
 import Foundation
 
@@ -12,6 +13,7 @@ extension RunConfiguration {
             ("teacher.weights", teacher.weights), ("distil.prompts", distil.prompts),
         ]
         if case .file(let path) = data.source { inputs.insert(("data.source", path), at: 0) }
+        inputs += (teacher.model?.weightPaths ?? []).map { ("teacher.weights", $0) }
         return inputs + data.conditions.map { ("data.conditions", $0) }
     }
 
@@ -21,6 +23,6 @@ extension RunConfiguration {
         guard FileManager.default.fileExists(atPath: output),
             let input = inputs.first(where: { !$0.path.isEmpty && place($0.path) == place(output) })
         else { return }
-        throw CommandFailure(.usage, "--output \(output) would replace the run's \(input.key); choose another name")
+        throw CommandFailure(.usage, "\(output) would replace the run's \(input.key); choose another name")
     }
 }

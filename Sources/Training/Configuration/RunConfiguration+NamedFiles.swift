@@ -19,7 +19,9 @@ extension RunConfiguration {
                 teacher.weights = path
                 network.use(folder)
             case .model(let folder):
-                teacher.model = folder
+                // A name in Hugging Face's cache may lead to other weights later, so the run records the folder.
+                if data.autoencoder == teacher.weights { data.autoencoder = "" }
+                (teacher.model, teacher.weights) = (folder, folder.path)
                 network.use(folder)
                 if data.autoencoder.isEmpty { data.autoencoder = teacher.weights }
             case nil

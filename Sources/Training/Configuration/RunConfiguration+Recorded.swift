@@ -36,8 +36,9 @@ extension RunConfiguration {
         let layout = RunFolderLayout(run.folder)
         if teacher.model == nil { try AtomicFile.write(network.json, to: layout.network) }
         for (_, file, copy) in Self.copiedFiles {
-            let (path, target) = (self[keyPath: file], layout[keyPath: copy])
-            guard Self.namesFile(path), !DurableFolder.isFolder(path), !path.isSame(as: target),
+            let (value, target) = (self[keyPath: file], layout[keyPath: copy])
+            let path = file == \.data.autoencoder ? (try? autoencoderPath(value)) ?? value : value
+            guard Self.namesFile(value), !DurableFolder.isFolder(path), !path.isSame(as: target),
                 let content = FileManager.default.contents(atPath: path)
             else { continue }
             try AtomicFile.write([UInt8](content), to: target)

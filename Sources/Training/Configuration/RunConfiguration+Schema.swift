@@ -127,7 +127,8 @@ extension RunConfiguration {
     private static let teacherKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "teacher.weights", \.teacher.weights, .any,
-            "file with a trained teacher, the folder of a published model, or emoji-teacher; empty = train one",
+            "file with a trained teacher, the folder of a published model or its name in Hugging Face's cache, or "
+                + "emoji-teacher; empty = train one",
             mayChangeOnResume: true, files: Set(ShippedWeights.allCases.map(\.rawValue))),
         ConfigurationKey(
             "teacher.weightsSHA256", \.teacher.weightsSHA256, .hashOrEmpty,

@@ -31,7 +31,7 @@ package enum TeacherFileError: ErrorWithExitStatus, Sendable, Equatable, CustomS
                 + "trained with"
         case .unusable(.damaged(let path, let reason)):
             "teacher.weights: \(path) is not a valid safetensors file: \(reason); use a file that dmd2 checkpoint export or "
-                + "scripts/convert-edm-pickle.py has written"
+                + "\(ShippedScript.convertEDMPickle.command) has written"
         case .unusable(let error):
             "teacher.weights: \(error)"
         case .unusableFolder(let error):

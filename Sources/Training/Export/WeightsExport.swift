@@ -100,7 +100,8 @@ package struct WeightsExport: Sendable {
     package func write(to path: String, inHalfPrecision: Bool = false) throws(CheckpointError) -> FileFingerprint {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             var writer = try SafetensorsWriter(
-                path: temporary, tensors, as: inHalfPrecision ? .float16 : .float32, metadata: metadata)
+                path: temporary, tensors.map { ($0.name, $0.shape, inHalfPrecision ? .float16 : .float32) },
+                metadata: metadata)
             for (name, shape) in tensors {
                 let value = Tensor(uninitialized: Shape(shape))
                 try read(name, into: value)

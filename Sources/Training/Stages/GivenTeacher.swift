@@ -25,7 +25,7 @@ extension RunConfiguration {
             return bound
         }
         do {
-            let file = try SafetensorsFile(path: ShippedWeights.path(of: teacher.weights))
+            let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
             _ = try NetworkWeights.places(of: network.makeBackbone().layout, in: [file], storedName: file.storedName)
             bound.teacher.weightsSHA256 = try file.sha256()
         } catch {
@@ -40,7 +40,7 @@ extension RunConfiguration {
     package func readTeacherFile(into weights: NetworkWeights) throws(TeacherFileError) -> String {
         let sha256: String
         do {
-            let file = try SafetensorsFile(path: ShippedWeights.path(of: teacher.weights))
+            let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
             let storedName = file.storedName
             sha256 = try file.readAll(into: weights.named.map { TensorDestination(storedName($0), $1) })
         } catch {
@@ -66,10 +66,10 @@ extension RunConfiguration {
         guard teacher.isGiven else { return nil }
         let advice = "its student will be blurred; name the model that it came from in teacher.weights"
         if let model = teacher.model { return model.signOfStudent.map { ("\(teacher.weights) \($0)", advice) } }
-        let file = try? SafetensorsFile(path: ShippedWeights.path(of: teacher.weights))
+        let file = try? SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
         return file.flatMap { try? NetworkDescription($0).studentSigmas }.map {
             ("\(teacher.weights) is itself a student, which draws in \(counted($0.count, "step"))", advice)
-        }
+        } ?? file?.doubtAboutAdapters
     }
 
     private static func inFolder<Result>(

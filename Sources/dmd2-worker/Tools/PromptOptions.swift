@@ -52,7 +52,10 @@ struct StableDiffusionOptions: ParsableArguments {
     @Option(help: "Size of a picture in pixels, such as 512 or 768x512. Default: that of the training.")
     var size: PictureSize?
 
-    @Option(help: "A file of TAESD, which finishes a picture faster and with less detail than the model's own decoder.")
+    @Option(
+        help:
+            "A file or folder of TAESD, which finishes a picture faster and with less detail than the model's own decoder."
+    )
     var decoder: String?
 
     var areGiven: Bool { steps != nil || size != nil || decoder != nil }

@@ -50,12 +50,12 @@ struct PromptedNetwork: Sendable {
         switch try ModelSource(path: place) {
         case .model:
             throw CommandFailure(.usage, "\(place) is the folder of a published model; only dmd2 sample draws with it")
-        case .weights:
-            guard FileManager.default.fileExists(atPath: place) else {
+        case .weights(let path, _):
+            guard FileManager.default.fileExists(atPath: path) else {
                 throw CommandFailure(.inputMissing, "\(place): no such file; correct the path")
             }
             try checkNothingIsChosen(in: place)
-            try self.init(path: place, name: place)
+            try self.init(path: path, name: place)
             if isTeacher, case .student = drawer {
                 throw CommandFailure(.usage, "\(place) holds a student; leave --teacher out")
             }

@@ -36,10 +36,9 @@ struct SafetensorsFileTests {
         #expect(!file.entries.isEmpty)
         for (name, entry) in file.entries {
             switch entry.type {
-            case .float32, .float16, .bfloat16:
-                #expect(try file.values(name, as: Float.self).allSatisfy(\.isFinite), "\(name)")
             case .float64: #expect(try file.values(name, as: Double.self).allSatisfy(\.isFinite), "\(name)")
             case .int64: #expect(try file.values(name, as: Int64.self).count == entry.elementCount, "\(name)")
+            default: #expect(try file.values(name, as: Float.self).allSatisfy(\.isFinite), "\(name)")
             }
         }
     }

@@ -44,8 +44,7 @@ extension WeightsExport {
         _ model: ModelFolder, to path: String, _ configuration: RunConfiguration, inHalfPrecision: Bool = false
     ) throws -> (FileFingerprint, tensors: Int) {
         let card = ModelCard(
-            name: (path as NSString).lastPathComponent,
-            teacher: (configuration.teacher.weights as NSString).lastPathComponent,
+            name: (path as NSString).lastPathComponent, teacher: model.name,
             steps: configuration.distil.studentSigmas.count, updates: updates, usage: model.pipeline.usage)
         let folder = try StudentFolder(model, readme: card.text)
         return (try folder.write(to: path, inHalfPrecision: inHalfPrecision), folder.tensorCount)
@@ -71,9 +70,10 @@ extension WeightsExport {
             }
         }
         let fingerprint = try AtomicFile.replace(path) { temporary throws(CheckpointError) in
+            let type: SafetensorsType = inHalfPrecision ? .float16 : .float32
             var writer = try SafetensorsWriter(
-                path: temporary, factors.map { ($0.name, $0.shape) } + alphas.map { ($0, []) },
-                as: inHalfPrecision ? .float16 : .float32, metadata: origin)
+                path: temporary, factors.map { ($0.name, $0.shape, type) } + alphas.map { ($0, [], type) },
+                metadata: origin)
             for (tensor, factor) in zip(tensors, factors) {
                 let value = Tensor(uninitialized: Shape(tensor.shape))
                 try read(tensor.name, into: value)
@@ -119,7 +119,7 @@ package struct DrawingExample {
 
 /// The README of a student's folder. It begins with a header for model hubs.
 struct ModelCard {
-    /// The name of the student's folder, and that of the teacher's.
+    /// The name of the student's folder, and that of the teacher.
     let name: String, teacher: String
     /// Network calls for one picture.
     let steps: Int
@@ -130,6 +130,9 @@ struct ModelCard {
     var text: String {
         let loading = (["torch_dtype=torch.bfloat16"] + usage.loading).joined(separator: ", ")
         let drawing = (["num_inference_steps=\(steps)", "guidance_scale=0"] + usage.drawing).joined(separator: ", ")
+        let version = usage.leastVersion.map {
+            "Earlier versions than \($0) draw other pictures without a warning: `pip install \"diffusers>=\($0)\"`.\n\n"
+        }
         return """
             ---
             library_name: diffusers
@@ -143,7 +146,7 @@ struct ModelCard {
 
             ## Draw with diffusers
 
-                import torch
+            \(version ?? "")    import torch
                 from diffusers import DiffusionPipeline
 
                 student = DiffusionPipeline.from_pretrained("\(name)", \(loading))
