@@ -42,7 +42,7 @@ distil:
   microbatches: 8
   studentSigmas: [157.407, 17.247, 3.42414, 0.952936]    # timesteps 999, 749, 499 and 249; for one step [2.03085], which is 399
   teacherGuidance: 1.5
-  ganWeight: 0                # with captioned pictures 1e-3
+  ganWeight: 0                # with pictures of its classes 1e-3
   minIndex: 20
   maxIndex: 980
   studentLearningRate: 5e-5

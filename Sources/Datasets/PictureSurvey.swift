@@ -20,6 +20,10 @@ package struct PictureSurvey: Sendable {
     private var fileCount = 0
     /// True if some captions are in text files, although others are in tables.
     private var hasOtherCaptions = false
+    /// False if there is no `dataset.json`, or if it says that the pictures have no classes.
+    private var listsClasses = false
+    /// The classes that have become captions.
+    private var captionedClasses: [String] = []
 
     /// True if a run may leave out that many broken pictures: a tenth, or a single one. If there are more, something is
     /// wrong with the data.
@@ -159,6 +163,26 @@ extension PictureSurvey {
 // MARK: - Classes
 
 extension PictureSurvey {
+    /// The classes that have pictures, in their order, as the data call them. Pictures in a single folder have its name.
+    /// Empty if there are neither classes nor such a folder.
+    package var usedClasses: [String] {
+        switch layout.source {
+        case .captionTables, .captionFiles: []
+        case .nothing: layout.root.split(separator: "/").suffix(1).map(String.init)
+        case .classList where !listsClasses: []
+        case .classList, .classFiles, .folders: Set(labels).sorted().map(name(ofClass:))
+        }
+    }
+
+    /// The same pictures for a network that reads captions. `captions` has one for each of ``usedClasses``.
+    package func captioned(_ captions: [String]) -> PictureSurvey {
+        let ofLabel = Dictionary(uniqueKeysWithValues: zip(Set(labels).sorted(), captions))
+        var survey = self
+        (survey.captions, survey.captionedClasses) = (labels.map { ofLabel[$0] ?? "" }, captions)
+        (survey.labels, survey.classCount, survey.classNames) = (labels.map { _ in 0 }, 1, [])
+        return survey
+    }
+
     /// Adds the pictures that `dataset.json` lists.
     private mutating func readClassList(_ name: String, _ files: [File], _ found: [File]) throws(DatasetError) {
         guard let list = files.first(where: { $0.name == name })?.content else { return }
@@ -167,6 +191,7 @@ extension PictureSurvey {
             for file in found { add(file.content) }
             return
         }
+        listsClasses = true
         for file in found { if let label = labels[file.name] { add(file.content, label: label) } }
         guard !pictures.isEmpty || found.isEmpty else {
             throw .unusable(source: list.name, problem: "it must have a label for every picture, but has none for any")
@@ -220,6 +245,7 @@ extension PictureSurvey {
         let place = layout.root.isEmpty ? "" : " in \(layout.root.dropLast())"
         let meaning =
             switch layout.source {
+            case _ where !captionedClasses.isEmpty: "of the model's classes \(Self.list(captionedClasses))"
             case .captionTables(let tables):
                 "with captions (\(Self.list(tables))\(hasOtherCaptions ? ", and text files" : ""))"
             case .captionFiles: "with captions (text files beside them)"

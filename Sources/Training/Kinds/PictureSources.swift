@@ -63,18 +63,26 @@ extension PictureKind {
         return examples
     }
 
-    private func openFile(_ path: String, side: Int) throws(DatasetError) -> any ExampleSource {
+    /// Those of a published model that draws classes.
+    private var modelClasses: ModelClasses? { configuration.teacher.model?.pipeline.classes }
+
+    private func survey(of path: String) throws -> PictureSurvey {
+        let network = configuration.network
+        return try modelClasses?.survey(of: path)
+            ?? PictureSurvey(path: path, wanted: network.readsCaptions ? .captions : .classes(network.classes))
+    }
+
+    private func openFile(_ path: String, side: Int) throws -> any ExampleSource {
         let (labels, network) = (configuration.data.labels, configuration.network)
-        return switch DataFormat(at: path) {
-        case .arrays: throw .unusable(source: path, problem: "it holds arrays, not pictures")
-        case .lmdb: try LMDBImages(path: path, resolution: side, classes: network.classes)
-        case .pictures:
-            StoredPictures(
-                try PictureSurvey(path: path, wanted: network.readsCaptions ? .captions : .classes(network.classes)),
-                side: side, configuration)
-        case .prompts: try PromptList(path: path, side: network.resolution, channels: network.imageChannels)
+        switch DataFormat(at: path) {
+        case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays, not pictures")
+        case .lmdb:
+            let images = try LMDBImages(path: path, resolution: side, classes: modelClasses?.count ?? network.classes)
+            return modelClasses == nil ? images : ClassCaptions(images)
+        case .pictures: return StoredPictures(try survey(of: path), side: side, configuration)
+        case .prompts: return try PromptList(path: path, side: network.resolution, channels: network.imageChannels)
         case .records:
-            labels.isEmpty
+            return labels.isEmpty
                 ? try DigitsRecords.read(path: path)
                 : try IDXImages(images: path, labels: labels, resolution: side, classes: network.classes)
         }
@@ -114,13 +122,13 @@ extension PictureKind {
     }
 
     /// The pictures in the subfolder `held-out`, which no network trains on. Nil if there is no such folder.
-    func openHeldOut() throws(DatasetError) -> StoredPictures? {
+    func openHeldOut() throws -> StoredPictures? {
         guard case .file(let path) = configuration.data.source, DataFile.isFolder(path + "/held-out") else {
             return nil
         }
-        let survey = try PictureSurvey(path: path + "/held-out", wanted: .captions)
+        let survey = try survey(of: path + "/held-out")
         guard survey.hasCaptions else {
-            throw .unusable(
+            throw DatasetError.unusable(
                 source: survey.path, problem: "its pictures have no captions; write them, or remove the folder")
         }
         return StoredPictures(survey, side: configuration.network.resolution * pictureScale, configuration)
