@@ -117,7 +117,8 @@ let package = Package(
         // Level 5: what other packages use
         module("Library", ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
         .target(
-            name: "DMDCInterface", dependencies: ["DMDLibrary"], path: "Sources/CInterface", exclude: ["include"],
+            name: "DMDCInterface", dependencies: ["DMDLibrary", "DMDModels"], path: "Sources/CInterface",
+            exclude: ["include"],
             swiftSettings: settings),
         // Level 6
         module(
@@ -141,7 +142,8 @@ let package = Package(
             ], settings),
         // Tests, in the order of the modules, and what several of them need
         .target(
-            name: "DMDTestSupport", dependencies: ["DMDFiles"], path: "Tests/TestSupport", swiftSettings: settings),
+            name: "DMDTestSupport", dependencies: ["DMDModels", "DMDDatasets", "DMDFiles"], path: "Tests/TestSupport",
+            swiftSettings: settings),
         .target(
             name: "DMDTrainingTestSupport",
             dependencies: [
@@ -154,7 +156,7 @@ let package = Package(
         tests("Files", ["DMDFiles"], resources: [.copy("Fixtures")]),
         tests("Tensors", ["DMDTensors", "DMDKernels"]),
         tests("Communication", ["DMDCommunication", "DMDCoordination", "DMDTensors", "DMDKernels"]),
-        tests("Datasets", ["DMDDatasets", "DMDFiles"], resources: [.copy("Fixtures")]),
+        tests("Datasets", ["DMDDatasets", "DMDFiles", "DMDTestSupport"], resources: [.copy("Fixtures")]),
         tests("Runs", ["DMDRuns", "DMDCoordination", "DMDTestSupport"]),
         tests(
             "Diffusion",
@@ -168,7 +170,7 @@ let package = Package(
                 "DMDEvaluation", "DMDTestSupport",
             ],
             resources: [.copy("Fixtures")]),
-        tests("Library", ["DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles"]),
+        tests("Library", ["DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles", "DMDTestSupport"]),
         tests(
             "Training",
             [
@@ -191,7 +193,7 @@ let package = Package(
                 "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
             ]),
         tests(
-            "Integration", ["DMDCoordination", "DMDRuns", "DMDFiles", "DMDDevices", "DMDTestSupport"],
+            "Integration", ["DMDModels", "DMDCoordination", "DMDRuns", "DMDFiles", "DMDDevices", "DMDTestSupport"],
             resources: [.copy("StoredRuns")]),
     ]
 )

@@ -1,4 +1,5 @@
 import DMDLibrary
+import DMDModels
 
 // The functions of include/dmd2.h. The header describes their arguments.
 
@@ -10,6 +11,17 @@ private final class OpenStudent: Sendable {
 
     static func at(_ pointer: UnsafeRawPointer) -> OpenStudent {
         Unmanaged<OpenStudent>.fromOpaque(pointer).takeUnretainedValue()
+    }
+
+    func generate<Number: BinaryFloatingPoint>(
+        _ count: Int, _ conditions: UnsafePointer<Number>?, _ seed: UInt64, _ values: UnsafeMutablePointer<Number>
+    ) -> StudentGraph.Status {
+        guard count > 0 else { return .made }
+        let width = student.conditionColumns.count
+        let rows = (0..<count).map { row in (0..<width).map { Double(conditions?[row * width + $0] ?? .nan) } }
+        guard let events = try? student.events(conditions: rows, seed: seed) else { return .refused }
+        for (place, number) in events.values.joined().enumerated() { values[place] = Number(number) }
+        return events.extrapolated.isEmpty ? .made : .extrapolated
     }
 }
 
@@ -45,21 +57,37 @@ public func valueCount(_ student: UnsafeRawPointer) -> Int { OpenStudent.at(stud
 
 /// The number of conditions that an example needs.
 @_cdecl("dmd2_condition_count")
-public func conditionCount(_ student: UnsafeRawPointer) -> Int { OpenStudent.at(student).student.network.numberCount }
+public func conditionCount(_ student: UnsafeRawPointer) -> Int {
+    OpenStudent.at(student).student.conditionColumns.count
+}
 
-/// Makes examples. Returns 0, or 1 if the conditions cannot be used.
+/// Writes the range that a condition has in the data. Returns 0, or 1 if it is not known.
+@_cdecl("dmd2_condition_range")
+public func conditionRange(
+    _ student: UnsafeRawPointer, _ index: Int, _ least: UnsafeMutablePointer<Double>,
+    _ most: UnsafeMutablePointer<Double>
+) -> Int32 {
+    let columns = OpenStudent.at(student).student.conditionColumns
+    guard columns.indices.contains(index), let range = columns[index].range else { return 1 }
+    (least.pointee, most.pointee) = (range.lowerBound, range.upperBound)
+    return 0
+}
+
+/// Makes examples, and returns their status.
 @_cdecl("dmd2_generate")
 public func generate(
-    _ student: UnsafeRawPointer, _ count: Int, _ conditions: UnsafePointer<Float>, _ seed: UInt64,
+    _ student: UnsafeRawPointer, _ count: Int, _ conditions: UnsafePointer<Float>?, _ seed: UInt64,
     _ values: UnsafeMutablePointer<Float>
 ) -> Int32 {
     let opened = OpenStudent.at(student)
-    guard count > 0 else { return 0 }
-    let width = opened.student.network.numberCount
-    let rows = (0..<count).map { row in (0..<width).map { conditions[row * width + $0] } }
-    guard let examples = try? opened.student.examples(conditions: rows, seed: seed) else { return 1 }
-    for (row, example) in examples.enumerated() {
-        (values + row * opened.valueCount).update(from: example, count: example.count)
-    }
-    return 0
+    return (opened.student.needsDouble ? .needsFloat64 : opened.generate(count, conditions, seed, values)).rawValue
+}
+
+/// The same in double precision.
+@_cdecl("dmd2_generate_double")
+public func generateDouble(
+    _ student: UnsafeRawPointer, _ count: Int, _ conditions: UnsafePointer<Double>?, _ seed: UInt64,
+    _ values: UnsafeMutablePointer<Double>
+) -> Int32 {
+    OpenStudent.at(student).generate(count, conditions, seed, values).rawValue
 }

@@ -105,13 +105,16 @@ package struct StudentHealth: Codable, Equatable, Sendable {
             return values.isEmpty ? nil : values.reduce(0, +) / Double(values.count)
         }
         grade = .healthy
-        let contrast = max(mean(.dataContrast) ?? 0, 1e-6)
-        brightnessDrift = ((mean(.brightness) ?? 0) - (mean(.dataBrightness) ?? 0)) / contrast
+        // Flat pictures differ more from each other than within themselves. That spread is their contrast then.
+        let (within, brightness) = (mean(.dataContrast) ?? 0, mean(.dataBrightness) ?? 0)
+        let between = max(0, (mean(.dataBrightnessSquare) ?? 0) - brightness * brightness).squareRoot()
+        let contrast = max(within, between > 2 * within ? between : 0, 1e-6)
+        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / contrast
         brightnessDistance =
             updates.map { abs(($0[.brightness] ?? 0) - ($0[.dataBrightness] ?? 0)) }.reduce(0, +)
             / Double(updates.count) / contrast
         teacherError = mean(.teacherError)
-        contrastRatio = (mean(.contrast) ?? 0) / contrast
+        contrastRatio = ((mean(.contrast) ?? 0) + (contrast - within)) / contrast
         criticLag = CriticLag.of(updates)
         if let real = mean(.realLogit), let generated = mean(.generatedLogit) { headGap = real - generated }
         matchingGradient = mean(.matchingGradient)

@@ -1,13 +1,14 @@
 /// The measurements of a student update besides its losses. The raw values are their names among a step's metrics.
 ///
 /// All are means over images, so that the values of microbatches add up. Brightness of an image is the mean of its
-/// pixels, contrast their standard deviation.
+/// pixels, contrast their standard deviation. The contrast of arrays is their deviation between examples.
 package enum StudentMetric: String, Codable, Sendable, CaseIterable {
     /// Brightness of the student's images, and of as many real ones.
     case brightness = "image.brightness"
     case dataBrightness = "data.brightness"
     /// The square of an image's brightness: with the mean it gives the spread over images.
     case brightnessSquare = "image.brightness_square"
+    case dataBrightnessSquare = "data.brightness_square"
     /// Contrast of the student's images, and of as many real ones.
     case contrast = "image.contrast"
     case dataContrast = "data.contrast"
@@ -91,13 +92,14 @@ extension StudentMetric {
         case .teacherError: 6
         case .matchingGradient: 7
         case .ganGradient: 8
-        case .headLoss: 9
-        case .realLogit: 10
-        case .generatedLogit: 11
+        case .dataBrightnessSquare: 9
+        case .headLoss: 10
+        case .realLogit: 11
+        case .generatedLogit: 12
         }
     }
 
-    fileprivate var isOfStudent: Bool { ordinal < 9 }
+    fileprivate var isOfStudent: Bool { ordinal < 10 }
 }
 
 /// Compares two gradients at the student's images: that of the GAN and that of distribution matching.

@@ -1,7 +1,7 @@
 /// The format of the data at a path, found from its name, from whether it is a folder, and from the first bytes of
 /// arrays.
 package enum DataFormat: Sendable, Equatable {
-    /// See ``ArrayFile``.
+    /// Arrays or a table: see ``ArrayFile``.
     case arrays
     /// A folder of ``LMDBImages``.
     case lmdb

@@ -34,6 +34,8 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
     case missingText(source: String, line: Int, key: String)
     case unusable(source: String, problem: String)
     case noArray(path: String, wanted: String, found: String)
+    /// No key says which of a file's arrays are the examples.
+    case severalArrays(path: String, found: String)
     case badArray(name: String, problem: String)
     case noLayers(path: String)
     case unwritable(path: String)
@@ -47,7 +49,7 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
             "data \(path) can no longer be read: \(reason); look at its disk or its file server"
         case .unknownKind(let source):
             "\(source) is not a file that data.source can name; use a folder of pictures, or a file that ends in .zip, .tar, "
-                + ".h5, .nc, .npy, .npz or .csv.gz (unpack .tar.gz with `gunzip`)"
+                + ".h5, .nc, .npy, .npz, .csv or .tsv (unpack .tar.gz with `gunzip`)"
         case .truncated(let source, let rows):
             "\(source) is truncated after row \(rows); copy it again from its origin"
         case .corrupt(let source, let rows):
@@ -104,7 +106,10 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
             "\(source) cannot be used: \(problem)"
         case .noArray(let path, let wanted, let found):
             "\(path) has no array `\(wanted)`; it has: \(found.isEmpty ? "none" : found); "
-                + "correct data.values and data.conditions"
+                + (wanted.contains(",")
+                    ? "write several names as a list: [\(wanted)]" : "correct data.values and data.conditions")
+        case .severalArrays(let path, let found):
+            "\(path) has arrays that are not the columns of one table: \(found); name those to learn in data.values"
         case .badArray(let name, let problem):
             "\(name) cannot be used: \(problem)"
         case .noLayers(let path):

@@ -15,6 +15,12 @@ package enum DigitsRecords {
         try decode(PackageResources.digits_csv_gz, source: "embedded digits")
     }
 
+    /// True if the first row of a file is a digit.
+    static func areAt(_ path: String) -> Bool {
+        guard let start = try? OpenFile(path: path).start(4096) else { return false }
+        return (try? decodeRow(start.prefix { $0 != UInt8(ascii: "\n") }, number: 1, source: path)) != nil
+    }
+
     /// Returns the digits in the file at `path`.
     package static func read(path: String) throws(DatasetError) -> LabelledImages {
         do {

@@ -85,6 +85,12 @@ final class OpenFile: Sendable {
 
     deinit { close(descriptor) }
 
+    /// Up to `count` bytes from the beginning, decompressed if the file is gzipped.
+    func start(_ count: Int) throws(DatasetError) -> [UInt8] {
+        let bytes = try bytes(0..<min(count, byteCount))
+        return GzipDecoder.isGzip(bytes) ? Array(GzipDecoder.decode(bytes).content.prefix(count)) : bytes
+    }
+
     func bytes(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
         var done = 0
         var failure: Int32 = 0

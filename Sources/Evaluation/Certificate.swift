@@ -146,12 +146,12 @@ package struct ObservableDifferences {
     /// Traps: if the sets do not have the observables of `names`.
     package init(
         of generated: ObservedExamples, data: ObservedExamples, others: ObservedExamples, names: [String],
-        conditionNames: [String]
+        conditionNames: [String], conditionWords: [String]? = nil
     ) {
         precondition(
             [generated, data, others].allSatisfy { $0.observables[0].count == names.count },
             "differences of \(names.count) observables")
-        let groups = Self.groups(data, generated, conditionNames)
+        let groups = Self.groups(data, generated, conditionNames, words: conditionWords)
         // The more tests there are, the stricter each one must be. Otherwise some would find differences by chance.
         let tests = Double(names.count * (1 + groups.count))
         var found: [(separation: Double, text: String)] = []
@@ -192,12 +192,12 @@ package struct ObservableDifferences {
     /// Groups the examples by the value of the first condition. If there are many values, each group has a range of
     /// them.
     private static func groups(
-        _ data: ObservedExamples, _ generated: ObservedExamples, _ names: [String]
+        _ data: ObservedExamples, _ generated: ObservedExamples, _ names: [String], words: [String]?
     ) -> [(name: String, data: [Int], generated: [Int])] {
         guard let name = names.first else { return [] }
         let values = data.conditions.map { $0[0] }
         let distinct = Set(values).sorted()
-        let hasRanges = distinct.count > mostGroups
+        let hasRanges = words == nil && distinct.count > mostGroups
         let sorted = values.sorted()
         let starts = hasRanges ? (0..<5).map { sorted[$0 * sorted.count / 5] } : distinct
         return starts.indices.compactMap { place in
@@ -209,7 +209,9 @@ package struct ObservableDifferences {
             }
             let (real, made) = (members(data), members(generated))
             guard min(real.count, made.count) >= fewestInGroup else { return nil }
-            return ("\(name) \(hasRanges ? "from" : "=") \(Self.text(start))", real, made)
+            return (
+                "\(name) \(hasRanges ? "from" : "=") \(words?[Int(start)].onOneLine ?? Self.text(start))", real, made
+            )
         }
     }
 
@@ -222,16 +224,18 @@ package struct ObservableDifferences {
 /// differences chance alone gives.
 package struct RealExamples {
     private let data: ObservedExamples, others: ObservedExamples
-    private let names: [String], conditionNames: [String]
+    private let names: [String], conditionNames: [String], conditionWords: [String]?
     private let seed: UInt64
     private let noiseFloor: Certificate.Separability
 
-    /// `names` are those of the observables.
+    /// `names` are those of the observables. `conditionWords` are the classes of the first condition, if it has any.
     package init(
-        data: ObservedExamples, others: ObservedExamples, names: [String], conditionNames: [String], seed: UInt64
+        data: ObservedExamples, others: ObservedExamples, names: [String], conditionNames: [String],
+        conditionWords: [String]? = nil, seed: UInt64
     ) {
         (self.data, self.others) = (data, others)
         (self.names, self.conditionNames, self.seed) = (names, conditionNames, seed)
+        self.conditionWords = conditionWords
         noiseFloor = TwoSampleClassifier.separability(data.rows, others.rows, seed: seed)
     }
 
@@ -240,7 +244,8 @@ package struct RealExamples {
     /// Traps: if the sets do not have the observables of `names`.
     package func certificate(of generated: ObservedExamples) -> Certificate {
         let differences = ObservableDifferences(
-            of: generated, data: data, others: others, names: names, conditionNames: conditionNames)
+            of: generated, data: data, others: others, names: names, conditionNames: conditionNames,
+            conditionWords: conditionWords)
         return Certificate(
             separability: TwoSampleClassifier.separability(data.rows, generated.rows, seed: seed),
             noiseFloor: noiseFloor, observables: differences.observables, groups: differences.groups,

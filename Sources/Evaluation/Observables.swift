@@ -21,9 +21,10 @@ struct ObservableComparison {
     /// the data.
     private static let gapFilling = 0.1, gapShare = 0.04
 
-    /// Traps: if a set is empty.
+    /// Traps: if a set is empty, or has a NaN.
     init(data: [Float], other: [Float]) {
         precondition(!data.isEmpty && !other.isEmpty, "comparison of \(data.count) and \(other.count) values")
+        precondition(!(data + other).contains(where: \.isNaN), "comparison of values with a NaN")
         let (data, other) = (data.sorted(), other.sorted())
         let (count, otherCount) = (Double(data.count), Double(other.count))
 

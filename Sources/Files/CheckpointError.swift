@@ -5,6 +5,8 @@ package enum CheckpointError: Error, Sendable, Equatable, CustomStringConvertibl
     case system(operation: String, path: String, reason: String)
     /// A file's content contradicts itself or what was recorded about it.
     case damaged(path: String, reason: String)
+    /// A file of weights has a NaN or an infinity. `place` says which number it is.
+    case notFinite(path: String, place: String)
     /// A clone was made without git-lfs, so only a small text is there in place of a file.
     case notDownloaded(path: String)
     /// An intact file holds other tensors than the caller asked for.
@@ -29,6 +31,8 @@ package enum CheckpointError: Error, Sendable, Equatable, CustomStringConvertibl
             "cannot \(operation) \(path): \(reason); check the path, its permissions and the free space"
         case .damaged(let path, let reason):
             "\(path) is damaged: \(reason); restore it from a backup, or remove it to resume from an older one"
+        case .notFinite(let path, let place):
+            "\(path) has weights that are not finite: \(place); take an earlier checkpoint of its training, or one in float32"
         case .notDownloaded(let path):
             "\(path) is only a Git LFS pointer; run `git lfs pull` in its folder, or download the file again from its page"
         case .mismatch(let path, let reason):

@@ -11,11 +11,22 @@ package enum NumberText {
         return (value < 0 ? "-" : "") + grouped.joined()
     }
 
-    /// A value with about three significant digits: 0.0123, 1.06, 35.2, 1234; with an exponent only below 0.001.
+    /// A value with about three significant digits: 0.0123, 1.06, 35.2, 1234; with an exponent only below 0.001 and from 1e15.
     package static func figure(_ value: Double) -> String {
         guard value.isFinite, value != 0 else { return value == 0 ? "0" : "\(value)" }
         let magnitude = Int(log10(abs(value)).rounded(.down))
-        return magnitude < -3 ? String(format: "%.2e", value) : String(format: "%.\(max(2 - magnitude, 0))f", value)
+        return (-3..<15).contains(magnitude)
+            ? String(format: "%.\(max(2 - magnitude, 0))f", value) : String(format: "%.2e", value)
+    }
+
+    /// `from 1.00 to 200`, with more digits if the ends are close together.
+    package static func range(_ range: ClosedRange<Double>) -> String {
+        let ends = [range.lowerBound, range.upperBound]
+        let isNarrow =
+            ends[0] < ends[1] && ends[1] - ends[0] < min(1, 0.05 * abs(ends[0]))
+            || abs(ends[0]) >= 1e15 && figure(ends[0]) == figure(ends[1])
+        let texts = ends.map { isNarrow ? String(format: "%.15g", $0) : figure($0) }
+        return "from \(texts[0]) to \(texts[1])"
     }
 
     /// A share or ratio with three decimals: 0.985.
@@ -89,5 +100,28 @@ package enum UnicodeText {
             }
         }
         return String(validating: units, as: encoding)
+    }
+}
+
+extension String {
+    /// The text with signs in the place of characters that would do something to a terminal, such as `\n`.
+    package var onOneLine: String {
+        unicodeScalars.map { $0.properties.generalCategory == .control ? $0.escaped(asASCII: true) : String($0) }
+            .joined()
+    }
+
+    /// The folders of a pattern of paths up to its first wildcard, with their last slash: `jobs/` of `jobs/*/out.h5`. Signs in the
+    /// name of a folder that exists are no wildcards.
+    package var folderOfPattern: String {
+        let folders = indices.filter { self[$0] == "/" }.map { String(self[...$0]) }
+        return folders.last { !$0.contains(where: "*?[".contains) || FileManager.default.fileExists(atPath: $0) } ?? ""
+    }
+}
+
+extension [String] {
+    /// The first texts for a message: `a, b, c and 7 more`.
+    package func listed(most: Int = 12) -> String {
+        prefix(most).map(\.onOneLine).joined(separator: ", ")
+            + (count > most ? " and \(NumberText.count(count - most)) more" : "")
     }
 }

@@ -31,6 +31,15 @@ public struct Images: Sendable, Equatable {
         self.values = values
     }
 
+    /// The same images. Throws: if a network has made a number that is not finite.
+    func checked() throws(DMDError) -> Images {
+        guard let place = values.firstIndex(where: { !$0.isFinite }) else { return self }
+        let (example, number) = place.quotientAndRemainder(dividingBy: height * width * channels)
+        throw .argument(
+            "number \(number) of example \(example) is not finite; check the network's weights, and its conditions or guidance"
+        )
+    }
+
     /// The number of images.
     public var count: Int { values.count / (height * width * channels) }
 

@@ -89,7 +89,7 @@ public struct StableDiffusion: Sendable {
             Result { () throws(DMDError) in
                 try withFolderErrors { () throws(ModelFolderError) in try drawing.images(prompts, progress) }
             }
-        }.get()
+        }.get().checked()
     }
 }
 
@@ -129,6 +129,7 @@ private struct Drawing {
         StoragePool.releaseUnused()
         let latents = try latents(of: texts, progress)
         StoragePool.releaseUnused()
+        if latents.contains(where: { !$0.buffer.allSatisfy(\.isFinite) }) { try folder.checkWeightsAreFinite() }
         return try images(of: latents, progress)
     }
 

@@ -1,4 +1,4 @@
-package import DMDDiffusion
+import DMDDiffusion
 import DMDFiles
 package import DMDModels
 package import DMDTensors
@@ -78,37 +78,79 @@ public struct Student: Sendable {
     /// The sizes of an example, if the student was trained on arrays; nil if it makes images.
     public var exampleSizes: [Int]? { transform?.sizes }
 
-    /// Makes one example of an array for each row of conditions, such as the energy of a particle.
+    /// One of the numbers of an example, or of its conditions.
+    public struct Column: Sendable, Equatable {
+        /// Its name in the data.
+        public let name: String
+        /// The classes of a column of words, whose number is the place of its word; nil for numbers.
+        public let words: [String]?
+        /// The range that a condition has in the data; nil for values, and in files of versions that did not store it.
+        public let range: ClosedRange<Double>?
+    }
+
+    /// The numbers of an example; empty if the student makes images, or if its file does not name them.
+    public var columns: [Column] {
+        transform?.fields?.values.columns.map { Column(name: $0.name, words: $0.field.words, range: nil) } ?? []
+    }
+
+    /// The numbers of a row of conditions; empty if the student makes images.
+    public var conditionColumns: [Column] {
+        transform?.conditionLimits.map { Column(name: $0.name, words: $0.words, range: $0.range) } ?? []
+    }
+
+    /// True if `Float` cannot hold the numbers of the data, so that only ``events(conditions:seed:progress:)`` makes them.
+    public var needsDouble: Bool { transform.map { $0.needsFloat64 != (false, false) } ?? false }
+
+    /// Examples of an array or a table.
+    public struct Events: Sendable, Equatable {
+        /// A row for each, in the units and the order of the data: the last dimension runs fastest.
+        public let values: [[Double]]
+        /// The rows whose conditions lie outside the range of the data. They look plausible, but nothing vouches for them.
+        public let extrapolated: [Int]
+    }
+
+    /// Makes one example for each row of conditions, such as the energy of a particle, in the units of the data.
     ///
-    /// Conditions and examples are in the units of the data. The numbers of an example have the order of the data: the
-    /// last dimension runs fastest. The same seed gives the same examples. After each batch, `progress` gets the number
-    /// of examples so far.
+    /// The same seed gives the same examples. After each batch, `progress` gets the number of examples so far.
     ///
-    /// Throws: if the student makes images, if there are no conditions, or if a row has the wrong number of values.
-    public func examples(
-        conditions: [[Float]], seed: UInt64 = 0, progress: (Int) -> Void = { _ in }
-    ) throws(DMDError) -> [[Float]] {
+    /// Throws: if the student makes images, or if there is no row. Also if a row has the wrong number of values, or one that is not
+    /// finite, is no class, or has a sign that the data do not have.
+    public func events(
+        conditions: [[Double]], seed: UInt64 = 0, progress: (Int) -> Void = { _ in }
+    ) throws(DMDError) -> Events {
         guard let transform else {
             throw .argument("this student makes images; ask for images(labels:) or images(captions:)")
         }
         let values = try images(of: transform.condition(conditions), seed: seed, progress: progress).values
-        let sigmaData = Float(network.configuration.sigmaData)
-        return conditions.enumerated().map { index, row in
-            transform.decoded(
-                Array(values[index * transform.width..<(index + 1) * transform.width]), conditions: row,
-                sigmaData: sigmaData)
+        let limits = transform.conditionLimits
+        return Events(
+            values: try transform.examples(
+                values, conditions: conditions[...], sigmaData: Float(network.configuration.sigmaData)),
+            extrapolated: conditions.indices.filter {
+                zip(limits, conditions[$0]).contains { $0.doubt(about: $1) != nil }
+            })
+    }
+
+    /// The values of ``events(conditions:seed:progress:)`` in single precision. It does not tell which are extrapolated.
+    ///
+    /// Throws: the same, and if the student ``needsDouble``.
+    public func examples(
+        conditions: [[Float]], seed: UInt64 = 0, progress: (Int) -> Void = { _ in }
+    ) throws(DMDError) -> [[Float]] {
+        guard !needsDouble else {
+            throw .argument("float32 cannot hold the numbers of this student's data; ask for events(conditions:)")
         }
+        return try events(conditions: conditions.map { $0.map(Double.init) }, seed: seed, progress: progress).values
+            .map { $0.map { Float($0) } }
     }
 
     /// Writes a student of arrays as an ONNX model, for programs that use ONNX Runtime.
     ///
     /// The model takes `conditions` `[N, conditions]` in the units of the data, and `noise` `[N, numbers]`, which you
-    /// fill with standard normal numbers. It returns `examples` `[N, numbers of an example]`. Throws: if the student
-    /// makes images, or if the file cannot be written.
-    public func writeONNX(to path: String) throws(DMDError) {
-        let file = try graph().onnxFile
-        try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
-    }
+    /// fill with standard normal numbers. It returns `examples` `[N, numbers of an example]`, and `status` `[N, 1]`: 0, 1 for
+    /// conditions that cannot be used, or 2 for those outside the data. Throws: if the student makes images, or if the file cannot
+    /// be written.
+    public func writeONNX(to path: String) throws(DMDError) { try writeONNX(to: path, about: []) }
 
     /// Writes a student of arrays as one C file, which any C99 or C++ compiler turns into a generator.
     ///
@@ -119,27 +161,33 @@ public struct Student: Sendable {
     /// The same with lines for the comment at the top.
     package func writeC(to path: String, about: [String]) throws(DMDError) {
         let name = String(path.split(separator: "/").last ?? "")
-        let file = try graph().cFile(named: name, about: about)
+        let (graph, transform) = try graph(isFloat64: true)
+        let file = graph.cFile(named: name, about: about + transform.about, transform)
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 
-    /// Writes a student of showers as an ONNX model for Geant4's example Par04. The only condition must be the energy of
-    /// the particle, in MeV.
-    package func writeONNX(to path: String, for mesh: Par04Mesh) throws(DMDError) {
-        let file = try graph(for: mesh).onnxFile
+    /// ``writeONNX(to:)`` with lines for the model's description. With a `mesh`, it is for Geant4's example Par04, and the only
+    /// condition must be the energy of the particle, in MeV.
+    package func writeONNX(to path: String, about: [String], for mesh: Par04Mesh? = nil) throws(DMDError) {
+        let (graph, transform) = try graph(for: mesh)
+        let file = graph.onnxFile(about: about + transform.about)
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 
-    private func graph(for mesh: Par04Mesh? = nil) throws(DMDError) -> StudentGraph {
+    private func graph(isFloat64: Bool = false, for mesh: Par04Mesh? = nil) throws(DMDError) -> (
+        StudentGraph, ArrayTransform
+    ) {
         let graph = try Threads.compute {
-            transform.flatMap { StudentGraph(network.configuration, weights, sigmas: sigmas, $0, for: mesh) }
+            transform.flatMap {
+                StudentGraph(network.configuration, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: mesh)
+            }
         }
-        guard let graph else {
+        guard let graph, let transform else {
             throw .argument(
                 "only students of arrays with network.type mlp or dit can be written as C or ONNX models; write others as .safetensors"
             )
         }
-        return graph
+        return (graph, transform)
     }
 
     private func images(
@@ -151,7 +199,7 @@ public struct Student: Sendable {
             return makeImages(denoiser, condition, seed: seed, decoder, progress: progress) { condition, noise in
                 sampler.sample(weights, condition: condition, noise: noise)
             }
-        }
+        }.checked()
     }
 
     /// Writes the student to a safetensors file that ``init(contentsOf:)`` reads.
@@ -166,20 +214,6 @@ public struct Student: Sendable {
             try SafetensorsFile.replace(
                 path, by: weights.named, metadata: description.metadata.merging(["format": "pt"]) { $1 })
         }
-    }
-}
-
-extension ArrayTransform {
-    /// What a network reads of conditions in the units of the data. Throws: if there are none, or if they do not fit.
-    package func condition(_ conditions: [[Float]]) throws(DMDError) -> Condition {
-        guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == conditionCount }) else {
-            throw .argument("conditions: this student needs \(conditionCount) numbers for each example")
-        }
-        let known = conditions.map(encoded(conditions:))
-        guard known.allSatisfy({ $0.allSatisfy(\.isFinite) }) else {
-            throw .argument("conditions: each number must be finite, and above 0 if those of the data are")
-        }
-        return Condition(labels: known.map { _ in nil }, numbers: known)
     }
 }
 

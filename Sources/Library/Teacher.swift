@@ -95,7 +95,7 @@ public struct Teacher: Sendable {
             return makeImages(denoiser, condition, seed: seed, decoder, progress: progress) { condition, noise in
                 sampler.sample(denoiser, weights, noise: noise(0), condition: condition)
             }
-        }
+        }.checked()
     }
 
     /// Removes the noise from images. `sigmas` are the noise levels, one for each image.
@@ -113,6 +113,6 @@ public struct Teacher: Sendable {
             let denoiser = network.denoiser
             let clean = denoiser(Variable(noisy), sigma: sigmas, condition: condition, .frozen(weights))
             return Images(shape: denoiser.imageShape, clean.value.elements)
-        }
+        }.checked()
     }
 }

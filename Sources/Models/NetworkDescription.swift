@@ -73,7 +73,7 @@ package struct NetworkDescription: Equatable {
             try value(Self.sigmasKey) { try JSONDecoder().decode([Double].self, from: $0) }
             ?? (isFormerStudent ? keys.studentSigmas : nil)
         let transform = try value(Self.transformKey) { try JSONDecoder().decode(ArrayTransform.self, from: $0) }
-        guard transform?.fits(width: network.imageChannels, conditionCount: network.numberCount) ?? true else {
+        guard transform?.fits(width: network.imageChannels, numberCount: network.numberCount) ?? true else {
             throw .mismatch(path: file.path, reason: "its transform belongs to another network")
         }
         self.init(

@@ -16,6 +16,7 @@ extension NetworkWeights {
         let places = try Self.places(of: layout, in: files, ignoring: ignored, storedName: storedName)
         for (index, place) in places.enumerated() {
             try place.file.read(TensorDestination(place.name, self[index]))
+            try self[index].checkIsFinite(place.name, in: place.file.path)
         }
     }
 
@@ -54,6 +55,18 @@ extension NetworkWeights {
             try file.checkHolds(exactly: part.map { (names[$0], layout.entries[$0].shape) }, ignoring: ignored)
         }
         return zip(places, names).map { (files[$0], $1) }
+    }
+}
+
+extension Tensor {
+    /// Throws if these weights, which a file has under `name`, have a number that is not finite.
+    package func checkIsFinite(_ name: String, in path: String) throws(CheckpointError) {
+        // Without an early end, the loop is vectorised.
+        let exponent = Float.infinity.bitPattern
+        guard buffer.reduce(0, { max($0, $1.bitPattern & exponent) }) == exponent,
+            let place = buffer.firstIndex(where: { !$0.isFinite })
+        else { return }
+        throw .notFinite(path: path, place: "number \(place) of \(name) is \(buffer[place])")
     }
 }
 

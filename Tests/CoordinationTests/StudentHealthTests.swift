@@ -22,6 +22,23 @@ import Testing
                 + "GAN/DM gradient 0.50")
     }
 
+    @Test("Flat pictures are measured by the spread between them")
+    func flatPictures() throws {
+        func rows(_ step: Int, brightness: Double) -> [MetricRow] {
+            let values: [(StudentMetric, Double)] = [
+                (.brightness, brightness), (.dataBrightness, 0), (.dataBrightnessSquare, 0.25), (.contrast, 0.06),
+                (.dataContrast, 0.01),
+            ]
+            return values.map { MetricRow(stage: "distil", step: step, name: $0.0.rawValue, value: $0.1) }
+        }
+        let sound = (0..<120).map { rows($0, brightness: 0.1) }
+        let health = try #require(self.health(sound))
+        #expect(
+            health.grade == .healthy && abs(health.brightnessDrift - 0.2) < 1e-9
+                && abs(health.contrastRatio - 1.1) < 1e-9)
+        #expect(self.health(sound + (120..<128).map { rows($0, brightness: 0.6) })?.grade == .collapsed)
+    }
+
     @Test(
         "A collapse is recognised after eight updates, and a single bad update is already unhealthy",
         arguments: [

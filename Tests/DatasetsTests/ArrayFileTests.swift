@@ -1,4 +1,6 @@
 import DMDDatasets
+import DMDFiles
+import DMDTestSupport
 import Foundation
 import Glibc
 import Testing
@@ -17,15 +19,15 @@ struct ArrayFileTests {
     func hdf5() throws {
         let path = folder + "/a.h5"
         // The first array has several compressed pieces.
-        try HDF5Array.write(
+        try writeArrays(
             to: path,
             [("values", [300_000, 2, 3], Self.rows(6)), ("energies", [300_000], Self.rows(1))])
         #expect(try ArrayFile.contents(of: path).arrays == ["energies", "values"])
         let values = try ArrayFile.open(path, array: "values")
         #expect(values.sizes == [300_000, 2, 3] && values.count == 300_000 && values.width == 6)
-        #expect(try values.examples(43_688..<43_692) == Self.rows(6)(43_688..<43_692))
-        let data = try ArrayData(path: path, values: "values", conditions: ["energies"])
-        #expect(try data.examples(7..<9).conditions == [[7], [8]])
+        #expect(try values.examples(43_688..<43_692) == Self.rows(6)(43_688..<43_692).map(Double.init))
+        let data = try ArrayData(path: path, values: ["values"], conditions: ["energies"])
+        #expect(try data.rows(7..<9).map(\.conditions) == [[7], [8]])
     }
 
     /// The file is from Python's `h5py`. It stores 0, 1, 2, -999, -4 and 3, with a scale of 0.5 and an offset of 10.
@@ -57,24 +59,44 @@ struct ArrayFileTests {
     @Test("A name with a star joins files, and an error still names the right one")
     func severalFiles() throws {
         for (number, count) in [3, 2].enumerated() {
-            try HDF5Array.write(
+            try writeArrays(
                 to: folder + "/part_\(number + 1).h5",
                 [("values", [count, 2], Self.rows(2)), ("energies", [count, 1], Self.rows(1))])
         }
-        let data = try ArrayData(path: folder + "/part_*.h5", values: "values", conditions: ["energies"])
-        #expect(data.values.sizes == [5, 2])
-        #expect(try data.examples(2..<5).values == [2, 2.5, 0, 0.5, 1, 1.5])
-        #expect(try data.examples(1..<4).conditions == [[1], [2], [0]])
-        #expect(data.values.place(of: 4) == "\(folder)/part_2.h5, values, example 1 (counted from 0)")
+        let data = try ArrayData(path: folder + "/part_*.h5", values: ["values"], conditions: ["energies"])
+        #expect(data.values[0].sizes == [5, 2])
+        #expect(try data.rows(2..<5).flatMap(\.values) == [2, 2.5, 0, 0.5, 1, 1.5])
+        #expect(try data.rows(1..<4).map(\.conditions) == [[1], [2], [0]])
+        #expect(data.values[0].place(of: 4) == "\(folder)/part_2.h5, values, example 1 (counted from 0)")
         #expect(throws: DatasetError.self) { try ArrayFile.open(folder + "/other_*.h5", array: "values") }
-        try HDF5Array.write(to: folder + "/part_3.h5", [("values", [2, 3], Self.rows(3))])
+        try writeArrays(to: folder + "/part_3.h5", [("values", [2, 3], Self.rows(3))])
         #expect(throws: DatasetError.self) { try ArrayFile.open(folder + "/part_*.h5", array: "values") }
+    }
+
+    @Test("Single rows of a compressed array read each chunk once")
+    func chunks() throws {
+        // Four chunks of 2 MiB, which is more than HDF5 keeps by itself.
+        let (path, width) = (folder + "/chunks.h5", 1024)
+        let column = TableFile.Column(Field(name: "values", sizes: [width])) { rows in
+            (rows.lowerBound * width..<rows.upperBound * width).map { sin(Double($0)) }
+        }
+        try TableFile([column], count: 1024).write(to: path)
+        func bytesRead() throws -> Int {
+            let bytes = try FileHandle(forReadingFrom: URL(filePath: "/proc/thread-self/io")).readToEnd()
+            let text = String(decoding: bytes ?? Data(), as: UTF8.self)
+            return try #require(text.firstMatch(of: /rchar: (\d+)/).flatMap { Int($0.1) })
+        }
+        let (array, before) = (try ArrayFile.open(path, array: "values"), try bytesRead())
+        for row in stride(from: 0, to: 1024, by: 16) {
+            #expect(try array.examples(row..<row + 1)[0] == sin(Double(row * width)))
+        }
+        #expect(try (4 << 20..<9 << 20).contains(bytesRead() - before))
     }
 
     @Test("Arrays can lie in groups")
     func groups() throws {
         let path = folder + "/groups.h5"
-        try HDF5Array.write(
+        try writeArrays(
             to: path, [("events/photons/values", [2, 2], Self.rows(2)), ("events/energies", [2], Self.rows(1))])
         #expect(try ArrayFile.contents(of: path).arrays == ["events/energies", "events/photons/values"])
         #expect(try ArrayFile.open(path, array: "events/photons/values").sizes == [2, 2])
@@ -83,7 +105,7 @@ struct ArrayFileTests {
     @Test("The error about a missing array names the existing ones")
     func missingArray() throws {
         let path = folder + "/b.h5"
-        try HDF5Array.write(to: path, [("values", [2, 2], Self.rows(2))])
+        try writeArrays(to: path, [("values", [2, 2], Self.rows(2))])
         #expect(throws: DatasetError.noArray(path: path, wanted: "showers", found: "values")) {
             try ArrayFile.open(path, array: "showers")
         }
@@ -100,8 +122,11 @@ struct ArrayFileTests {
             try ArrayFile.open(path, array: "values")
         }
         #expect(throws: DatasetError.self) { try ArrayFile.open(folder + "/none.h5", array: "values") }
-        try HDF5Array.write(to: path, [("values", [3, 2], Self.rows(2)), ("energies", [2], Self.rows(1))])
-        #expect(throws: DatasetError.self) { try ArrayData(path: path, values: "values", conditions: ["energies"]) }
+        try writeArrays(to: path, [("values", [3, 2], Self.rows(2))])
+        try writeArrays(to: folder + "/energies.npy", [("", [2], Self.rows(1))])
+        #expect { try ArrayData(path: path, values: ["values"], conditions: [folder + "/energies.npy"]) } throws: {
+            "\($0)".contains("has 3 examples, but")
+        }
     }
 
     private static func fixture(_ name: String) -> String {
@@ -125,7 +150,8 @@ struct ArrayFileTests {
 
     @Test("The content decides what a file is, not its ending")
     func endings() throws {
-        try HDF5Array.write(to: folder + "/run17.dat", [("values", [2, 2], Self.rows(2))])
+        try writeArrays(to: folder + "/run17.h5", [("values", [2, 2], Self.rows(2))])
+        try FileManager.default.moveItem(atPath: folder + "/run17.h5", toPath: folder + "/run17.dat")
         // MATLAB writes text before the signature, which is then at byte 512.
         let hdf5 = try Data(contentsOf: URL(filePath: folder + "/run17.dat"))
         #expect(ArrayFile.isAt(folder + "/run17.dat") && !ArrayFile.isNamed(folder + "/run17.dat"))
@@ -147,7 +173,7 @@ struct ArrayFileTests {
     @Test("A file that another program writes is refused with this reason")
     func openForWriting() throws {
         let path = folder + "/d.h5"
-        try HDF5Array.write(to: path, [("values", [2, 2], Self.rows(2))])
+        try writeArrays(to: path, [("values", [2, 2], Self.rows(2))])
         let writer = open(path, O_RDWR)
         defer { close(writer) }
         #expect(flock(writer, LOCK_EX) == 0)
@@ -161,20 +187,21 @@ struct ArrayFileTests {
     /// NumPy's `savez` and `savez_compressed` wrote the files.
     @Test("The arrays of an npz file have their names, compressed or not")
     func npz() throws {
-        let stored = try ArrayData(path: Self.fixture("stored.npz"), values: "showers", conditions: ["energies"])
-        #expect(stored.values.sizes == [4, 3] && stored.values.name.hasSuffix("stored.npz, showers"))
-        #expect(try stored.examples(2..<4).values == [3, 3.5, 4, 4.5, 5, 5.5])
-        #expect(try stored.conditions(0..<4) == [[0], [1], [2], [3]])
+        let stored = try ArrayData(path: Self.fixture("stored.npz"), values: ["showers"], conditions: ["energies"])
+        #expect(stored.values[0].sizes == [4, 3] && stored.values[0].name.hasSuffix("stored.npz, showers"))
+        #expect(try stored.rows(2..<4).flatMap(\.values) == [3, 3.5, 4, 4.5, 5, 5.5])
+        #expect(try stored.rows(0..<4).map(\.conditions) == [[0], [1], [2], [3]])
 
         let path = Self.fixture("compressed.npz")
         #expect(try ArrayFile.contents(of: path).arrays == ["showers", "energies"])
-        let compressed = try ArrayData(path: path, values: "showers", conditions: ["energies"])
+        let compressed = try ArrayData(path: path, values: ["showers"], conditions: ["energies"])
         // Readers may also go back.
         for start in [1100, 1102, 6] {
-            let (values, conditions) = try compressed.examples(start..<start + 2)
-            let first = Float(start % 4 * 3) / 2
-            #expect(values == (0..<6).map { first + Float($0) / 2 })
-            #expect(conditions == [[Float(start)], [Float(start + 1)]])
+            let rows = try compressed.rows(start..<start + 2)
+            let (values, conditions) = (rows.flatMap(\.values), rows.map(\.conditions))
+            let first = Double(start % 4 * 3) / 2
+            #expect(values == (0..<6).map { first + Double($0) / 2 })
+            #expect(conditions == [[Double(start)], [Double(start + 1)]])
         }
         #expect(throws: DatasetError.noArray(path: path, wanted: "hits", found: "showers, energies")) {
             try ArrayFile.open(path, array: "hits")
@@ -184,7 +211,7 @@ struct ArrayFileTests {
     @Test("The numbers of an array are surveyed to the end, and the first example with a missing one is named")
     func numberRange() throws {
         let path = folder + "/e.h5"
-        try HDF5Array.write(
+        try writeArrays(
             to: path, [("values", [600_000, 3], { $0.flatMap { [Float($0), -1, $0 > 599_990 ? .nan : 0] } })])
         let range = try NumberRange(ArrayFile.open(path, array: "values"))
         #expect(range.bounds == -1...599_999 && range.notPositive.count == 600_000)
@@ -215,8 +242,8 @@ struct ArrayFileTests {
         // numpy.arange(12).reshape(2, 2, 3) in Fortran's order: the first index runs fastest.
         let columns: [UInt8] = [0, 6, 3, 9, 1, 7, 4, 10, 2, 8, 5, 11]
         try file("|u1", "2, 2, 3", columns, order: "True").write(to: URL(filePath: folder + "/g.npy"))
-        #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(0..<2) == (0..<12).map { Float($0) })
-        #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(1..<2) == (6..<12).map { Float($0) })
+        #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(0..<2) == (0..<12).map { Double($0) })
+        #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(1..<2) == (6..<12).map { Double($0) })
         try file("<M8[ns]", "3,", doubles).write(to: URL(filePath: folder + "/h.npy"))
         #expect { try ArrayFile.open(folder + "/h.npy", array: "") } throws: { "\($0)".contains("not hold numbers") }
         // An array that ends early would be read as zeros.
@@ -227,9 +254,9 @@ struct ArrayFileTests {
         #expect(throws: DatasetError.self) { try ArrayFile.open(folder + "/d.npy", array: "") }
         // The file has no array of this name, so the networks would be told the example itself.
         #expect(throws: DatasetError.self) {
-            try ArrayData(path: folder + "/a.npy", values: "", conditions: ["energy"])
+            try ArrayData(path: folder + "/a.npy", values: [], conditions: ["energy"])
         }
-        let own = try ArrayData(path: folder + "/a.npy", values: "", conditions: [folder + "/b.npy"])
-        #expect(try own.conditions(0..<3) == [[0], [1], [2]])
+        let own = try ArrayData(path: folder + "/a.npy", values: [], conditions: [folder + "/b.npy"])
+        #expect(try own.rows(0..<3).map(\.conditions) == [[0], [1], [2]])
     }
 }

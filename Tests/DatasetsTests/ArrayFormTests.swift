@@ -10,7 +10,7 @@ struct ArrayFormTests {
     struct Form: Decodable, CustomTestStringConvertible {
         let name: String, file: String, array: String
         /// The numbers, of which nil is missing; or a part of the message that refuses the array.
-        let sizes: [Int]?, numbers: [Float?]?, refused: String?
+        let sizes: [Int]?, numbers: [Double?]?, refused: String?
 
         var testDescription: String { name }
     }

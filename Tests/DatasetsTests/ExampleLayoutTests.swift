@@ -24,7 +24,7 @@ struct ExampleLayoutTests {
 
     private func open(_ conditions: [String] = [], _ layout: ExampleLayout = .auto) throws -> ArrayData {
         try ArrayData(
-            path: folder + "/hits_*.npy", values: "", conditions: conditions.map { folder + "/" + $0 }, layout: layout)
+            path: folder + "/hits_*.npy", values: [], conditions: conditions.map { folder + "/" + $0 }, layout: layout)
     }
 
     @Test("Many files with the same few rows are one event each, and the text says how to choose the other meaning")
@@ -32,16 +32,17 @@ struct ExampleLayoutTests {
         try write("hits", [[Int]](repeating: [8, 16], count: 64))
         let data = try open()
         #expect(data.summary == "64 events of 8 x 16 numbers, from 64 files")
-        #expect(data.doubt?.hasSuffix("set data.examples to first") == true)
-        #expect(data.values.sizes == [64, 8, 16] && data.values.place(of: 3) == folder + "/hits_1003.npy")
-        let numbers = try data.values.examples(62..<64)
-        #expect(numbers == [Float](repeating: 62, count: 128) + [Float](repeating: 63, count: 128))
+        #expect(data.doubts.first?.hasSuffix("set data.examples to first") == true)
+        #expect(data.values[0].sizes == [64, 8, 16] && data.values[0].place(of: 3) == folder + "/hits_1003.npy")
+        let numbers = try data.values[0].examples(62..<64)
+        #expect(numbers == [Double](repeating: 62, count: 128) + [Double](repeating: 63, count: 128))
         let rows = try open([], .first)
-        #expect(rows.summary == "512 examples of 16 numbers, from 64 files of 8 x 16 numbers" && rows.doubt == nil)
-        #expect(try rows.values.examples(7..<9) == [Float](repeating: 0, count: 16) + [Float](repeating: 1, count: 16))
+        #expect(rows.summary == "512 examples of 16 numbers, from 64 files of 8 x 16 numbers" && rows.doubts.isEmpty)
+        #expect(
+            try rows.values[0].examples(7..<9) == [Double](repeating: 0, count: 16) + [Double](repeating: 1, count: 16))
         // The folder means all of its files.
         #expect(ArrayFile.isAt(folder))
-        #expect(try ArrayData(path: folder, values: "", conditions: []).count == 64)
+        #expect(try ArrayData(path: folder, values: [], conditions: []).count == 64)
     }
 
     @Test("Files of several lengths, with many rows, or with a condition for each row have a row for each example")
@@ -54,8 +55,8 @@ struct ExampleLayoutTests {
         try write("hits", [[Int]](repeating: [8, 16], count: 12))
         try write("energy", [[Int]](repeating: [8], count: 12))
         let data = try open(["energy_*.npy"])
-        #expect(data.count == 96 && data.doubt == nil)
-        #expect(try data.conditions(7..<9) == [[0], [1]])
+        #expect(data.count == 96 && data.doubts.isEmpty)
+        #expect(try data.rows(7..<9).map(\.conditions) == [[0], [1]])
     }
 
     @Test("A single number in each file is the condition of its event, and that of all rows if the files have rows")
@@ -63,25 +64,27 @@ struct ExampleLayoutTests {
         try write("hits", [[Int]](repeating: [8, 16], count: 3))
         try write("energy", [[], [], []])
         let data = try open(["energy_*.npy"])
-        #expect(data.values.sizes == [3, 8, 16])
-        #expect(try data.conditions(0..<3) == [[0], [1], [2]])
+        #expect(data.values[0].sizes == [3, 8, 16])
+        #expect(try data.rows(0..<3).map(\.conditions) == [[0], [1], [2]])
         #expect(data.conditions[0].place(of: 2) == folder + "/energy_1002.npy")
-        #expect(try open(["energy_*.npy"], .first).conditions(7..<9) == [[0], [1]])
+        #expect(try open(["energy_*.npy"], .first).rows(7..<9).map(\.conditions) == [[0], [1]])
         // A list with a number for each file leaves no doubt.
         try write("all", [[3]])
-        #expect(try open(["all_1000.npy"]).values.sizes == [3, 8, 16])
+        #expect(try open(["all_1000.npy"]).values[0].sizes == [3, 8, 16])
     }
 
     /// `scripts/compare/check-array-forms` has made the file. In MATLAB, `events` has 12 rows of 3 numbers.
     @Test("MATLAB's rows are examples, although its files have the dimensions in reverse")
     func matlab() throws {
         let path = Bundle.module.bundleURL.appending(path: "Fixtures/forms/matlab.mat").path
-        let data = try ArrayData(path: path, values: "events", conditions: ["energies"])
+        let data = try ArrayData(path: path, values: ["events"], conditions: ["energies"])
         #expect(
-            data.summary == "12 examples of 3 numbers" && data.doubt?.hasSuffix("set data.examples to first") == true)
-        let (values, conditions) = try data.examples(4..<6)
+            data.summary == "12 examples of 3 numbers"
+                && data.doubts.first?.hasSuffix("set data.examples to first") == true)
+        let rows = try data.rows(4..<6)
+        let (values, conditions) = (rows.flatMap(\.values), rows.map(\.conditions))
         #expect(values == [12, 13, 14, 15, 16, 17] && conditions == [[4], [5]])
-        #expect(try ArrayData(path: path, values: "events", conditions: [], layout: .first).count == 3)
+        #expect(try ArrayData(path: path, values: ["events"], conditions: [], layout: .first).count == 3)
     }
 
     /// Writes a NetCDF-3 file with two temperatures in a unit.
@@ -102,7 +105,7 @@ struct ExampleLayoutTests {
     func units() throws {
         for (name, unit) in [("a.nc", "K"), ("b.nc", "K"), ("c.nc", "degC")] { try writeTemperatures(name, unit: unit) }
         func doubt(_ files: [String]) throws -> String? {
-            try ArrayData(files: files.map { "\(folder)/\($0)" }, values: "t2m", conditions: []).doubt
+            try ArrayData(files: files.map { "\(folder)/\($0)" }, values: ["t2m"], conditions: []).doubts.first
         }
         #expect(try doubt(["a.nc", "b.nc"]) == nil)
         #expect(

@@ -48,20 +48,20 @@ struct ShowerTests {
 
     @Test("Electrons have energies from 1 GeV to 1 TeV, evenly spread over the magnitudes, and depend on the seed only")
     func electronEnergies() throws {
-        let energies = try SimulatedShowers(.electrons, count: 3000, seed: 7).incidentEnergies.examples(0..<3000)
+        let energies = try SimulatedShowers(.electrons, count: 3000, seed: 7).incidentEnergies.examples(0..<3000).map { Float($0) }
         #expect(energies.allSatisfy { (1000...1_000_000).contains($0) } && Set(energies).count > 2900)
         for magnitude in [Float(1e3), 1e4, 1e5] {
             let count = energies.count { $0 >= magnitude && $0 < 10 * magnitude }
             #expect((900...1100).contains(count), "\(count) from \(magnitude) MeV")
         }
-        let cells = try electrons.showers.examples(3..<5)
-        #expect(try SimulatedShowers(.electrons, count: 10, seed: 7).showers.examples(3..<5) == cells)
-        #expect(try SimulatedShowers(.electrons, count: 10, seed: 8).showers.examples(3..<5) != cells)
+        let cells = try electrons.showers.examples(3..<5).map { Float($0) }
+        #expect(try SimulatedShowers(.electrons, count: 10, seed: 7).showers.examples(3..<5).map { Float($0) } == cells)
+        #expect(try SimulatedShowers(.electrons, count: 10, seed: 8).showers.examples(3..<5).map { Float($0) } != cells)
     }
 
     @Test("Electron showers are sparse, and the radius runs fastest, then the angle, then the layer")
     func electronShowers() throws {
-        let cells = try electrons.showers.examples(0..<60)
+        let cells = try electrons.showers.examples(0..<60).map { Float($0) }
         #expect(cells.allSatisfy { $0 == 0 || $0 >= 0.01515 })
         #expect((0.1...0.6).contains(Double(cells.count { $0 > 0 }) / Double(cells.count)))
         var rings = [Float](repeating: 0, count: 9)
@@ -81,8 +81,8 @@ struct ShowerTests {
 
     @Test("A detector sees most of a photon's energy, and the relative fluctuation falls with the energy")
     func response() throws {
-        let energies = try showers.incidentEnergies.examples(0..<showers.count)
-        let cells = try showers.showers.examples(0..<showers.count)
+        let energies = try showers.incidentEnergies.examples(0..<showers.count).map { Float($0) }
+        let cells = try showers.showers.examples(0..<showers.count).map { Float($0) }
         let width = showers.calorimeter.cellCount
         func responses(_ energy: Float) -> [Double] {
             energies.indices.filter { energies[$0] == energy }.map { index in

@@ -43,7 +43,7 @@ extension ProgramTests {
                 let outcome = try await dmd2(
                     "checkpoint", "export", "archive/good", "--role", "student", "--output", file)
                 #expect(outcome.exitCode == 0, "\(outcome)")
-                #expect(StoredRun("0ee599d-events").gives(file, at: sandbox.path(file)), "\(file)")
+                #expect(try StoredRun("0ee599d-events").gives(file, at: sandbox.path(file)), "\(file)")
             }
             for options in [["--conditions", "50"], []] {
                 let sample = ["sample", "archive/good", "--images", "9", "--output", "after\(options.count).h5"]
@@ -121,9 +121,10 @@ extension ProgramTests {
             let store = RunFolderLayout(sandbox.runFolder).checkpoints(of: "teacher")
             #expect(try store.publishedSteps().first == 24)
             let earlier = try await dmd2(
-                "checkpoint", "export", "run/teacher-20", "--role", "student", "--output", "student.onnx")
+                "checkpoint", "export", "run/teacher-20", "--role", "student", "--output", "student.safetensors")
             #expect(earlier.exitCode == 0, "\(earlier)")
-            #expect(StoredRun("0ee599d-events").gives("student.onnx", at: sandbox.path("student.onnx")))
+            #expect(
+                try StoredRun("0ee599d-events").gives("student.safetensors", at: sandbox.path("student.safetensors")))
             #expect(try await dmd2("status", "run/teacher-20").exitCode == 0)
             #expect(!outcome.errors.contains("missing or damaged"), "\(outcome)")
         }

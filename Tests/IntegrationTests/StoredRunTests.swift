@@ -1,6 +1,8 @@
 import DMDCoordination
 import DMDFiles
+import DMDModels
 import DMDRuns
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -9,8 +11,8 @@ struct StoredRun {
     /// `COMMIT-NAME`.
     let name: String
 
-    /// The forms in which `0ee599d-events` has its student.
-    static let exports = ["student.c", "student.onnx", "student.safetensors"]
+    /// The forms of a student of arrays that need no other program.
+    static let exports = ["student.c", "student.safetensors"]
     static let folder = Bundle.module.bundleURL.appending(path: "StoredRuns")
 
     /// The teacher of `4662535-sd3-adapters`, which is too large to be stored twice.
@@ -37,10 +39,41 @@ struct StoredRun {
         }
     }
 
-    /// True if a file has the same bytes as the one that the earlier version exported.
-    func gives(_ file: String, at path: String) -> Bool {
-        FileManager.default.contentsEqual(
-            atPath: path, andPath: Self.folder.appending(path: "\(name)/exports/\(file)").path)
+    /// True if a file is the student that the earlier version exported: it has the same weights, or makes the same numbers to the
+    /// bit. Its bytes differ, because it knows the range of its conditions too.
+    func gives(_ file: String, at path: String) throws -> Bool {
+        let paths = [self.path("exports/" + file), path]
+        let weights = try SafetensorsFile(path: self.path("exports/student.safetensors"))
+        func transform(_ file: SafetensorsFile) throws -> [String: NSObject] {
+            try JSONSerialization.jsonObject(with: Data(file.metadata["transform", default: "{}"].utf8))
+                as? [String: NSObject] ?? [:]
+        }
+        if file.hasSuffix(".safetensors") {
+            let (new, known) = (try SafetensorsFile(path: path), try transform(weights))
+            return try transform(new).filter { known[$0.key] != nil } == known
+                && new.entries.count == weights.entries.count
+                && weights.metadata.allSatisfy { $0 == "transform" || new.metadata[$0] == $1 }
+                && weights.entries.keys.allSatisfy {
+                    try weights.values($0, as: Float.self) == new.values($0, as: Float.self)
+                }
+        }
+        let description = try NetworkDescription(weights)
+        let (width, count) = (description.network.imageChannels, description.transform?.sizes.reduce(1, *) ?? 0)
+        let energies: [Float] = [3, 50, 20_000]
+        if file.hasSuffix(".onnx") {
+            let noise = energies.indices.map { row in (0..<width).map { sin(Double(row * width + $0)) } }
+            let outputs = try ONNXRuntime.outputs(
+                of: paths.map { ($0, ["conditions": energies.map { [Double($0)] }, "noise": noise]) })
+            return outputs[0]["examples"] == outputs[1]["examples"] && outputs[1]["status"]?.contains([2]) == true
+        }
+        // The stored file's folder is not for libraries.
+        let old = URL(filePath: path).deletingLastPathComponent().appending(path: "earlier-\(UUID())")
+        try FileManager.default.copyItem(atPath: self.path("exports"), toPath: old.path)
+        let made = try [old.path + "/" + file, path].map { path in
+            let student = try CompiledStudent(path)
+            return energies.map { student.generate([$0], seed: 1, number: 2, count: count) }
+        }
+        return made[0].map(\.values) == made[1].map(\.values) && made[1].contains { $0.status == 2 }
     }
 }
 
@@ -117,14 +150,32 @@ extension ProgramTests {
             try await expectFinalStudent(of: run)
         }
 
-        @Test("A stored run gives the files that it gave then", arguments: StoredRun.exports)
-        func exports(file: String) async throws {
-            let run = StoredRun("0ee599d-events")
+        private static let runsOfArrays = ["0ee599d-events", "4662535-numbered-files", "4662535-showers"]
+
+        @Test("A stored run gives the student that it gave then", arguments: runsOfArrays, StoredRun.exports)
+        func exports(name: String, file: String) async throws {
+            let run = StoredRun(name)
             try run.unpack(into: sandbox)
             let outcome = try await sandbox.run(
                 "dmd2", ["checkpoint", "export", "run", "--role", "student", "--output", file])
             #expect(outcome.exitCode == 0, "\(outcome)")
-            #expect(run.gives(file, at: sandbox.path(file)))
+            #expect(try run.gives(file, at: sandbox.path(file)))
+        }
+
+        @Test(
+            "So it does as an ONNX model", .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"),
+            arguments: runsOfArrays)
+        func onnx(name: String) async throws { try await exports(name: name, file: "student.onnx") }
+
+        @Test("A negative number is an option's value, and a student refuses a sign that its data do not have")
+        func negativeNumbers() async throws {
+            try StoredRun("0ee599d-events").unpack(into: sandbox)
+            for (option, words) in [
+                ("--conditions", "as in the data, not -0.5"), ("--seed", "'-0.5' is invalid for '--seed"),
+            ] {
+                let outcome = try await sandbox.run("dmd2", ["sample", "run", option, "-0.5"])
+                #expect(outcome.exitCode == 2 && outcome.errors.contains(words), "\(outcome)")
+            }
         }
 
         private func expectFinalStudent(of run: StoredRun) async throws {

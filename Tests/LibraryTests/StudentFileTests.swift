@@ -3,6 +3,7 @@ import DMDFiles
 import DMDLibrary
 import DMDModels
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Glibc
 import Testing
@@ -29,8 +30,9 @@ import Testing
             (0..<24).map { Float((index * $0) % 7) / 100 * energy }
         }
         let transform = try ArrayTransform(
-            kind, sizes: [4, 6], parts: kind == .quantiles ? [16, 8] : [12, 12], rings: [4, 2],
-            conditionWidths: [conditionCount], examples: showers,
+            kind, sizes: [24],
+            detector: isTransformer && !kind.dividesEnergy
+                ? nil : .init(parts: kind == .quantiles ? [16, 8] : [12, 12], rings: [4, 2]), examples: showers,
             conditions: energies.map { [Float](repeating: $0, count: conditionCount) })
         var network = NetworkConfiguration()
         (network.backbone, network.resolution, network.imageChannels) = (.mlp, 1, transform.width)
@@ -97,7 +99,7 @@ import Testing
             ) -> Int32
         for (name, conditionCount, student) in students {
             let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
-            let conditions = Self.conditions.map { Array(($0 + $0.map { $0 / 2 }).prefix(conditionCount)) }
+            let conditions = Self.conditions.map { Array(($0 + $0).prefix(conditionCount)) }
             var values = [Float](repeating: .nan, count: 24)
             for (number, expected) in try student.examples(conditions: conditions, seed: 7).enumerated() {
                 #expect(generate(conditions[number], 7, UInt64(number), &values) == 0)
@@ -108,51 +110,52 @@ import Testing
         }
     }
 
-    /// The same description as an ONNX model is tested by hand, in the example itself.
     @Test("The macro for Par04 gives both meshes the student's cells, and the model's name before it is opened")
     func par04Macro() throws {
         let own = Par04Mesh(layers: 30, angles: 12, radii: 5, widthMillimetres: 9.3 - 4.65)
-        let macro = own.macro(model: "student.onnx", noiseCount: 7).split(separator: "\n").map(String.init)
+        let macro = own.macro(model: "student.onnx", noiseCount: 7, megaelectronvolts: 2500).split(separator: "\n").map(
+            String.init)
         for mesh in ["mesh", "inference"] {
             for line in [
                 "setNbOfZCells 30", "setNbOfPhiCells 12", "setNbOfRhoCells 5", "setSizeOfRhoCells 4.65 mm",
                 "setSizeOfZCells 5.1 mm",
             ] { #expect(macro.filter { $0 == "/Par04/\(mesh)/\(line)" }.count == 1) }
         }
+        #expect(macro.contains("/gun/energy 2.5 GeV"))
         let start = try #require(macro.firstIndex(of: "/run/initialize"))
         #expect(macro[..<start].allSatisfy { !$0.hasPrefix("/Par04/inference") })
         let name = try #require(macro.firstIndex(of: "/Par04/inference/setModelPathName student.onnx"))
         let opened = try #require(macro.firstIndex(of: "/Par04/inference/setInferenceLibrary ONNX"))
         #expect(start < name && name < opened)
         let deep = Par04Mesh(layers: 30, angles: 12, radii: 5, widthMillimetres: 1, depthMillimetres: 3.4)
-        #expect(deep.macro(model: "a", noiseCount: 7).contains("/Par04/mesh/setSizeOfZCells 3.4 mm"))
+        #expect(
+            deep.macro(model: "a", noiseCount: 7, megaelectronvolts: 2500).contains(
+                "/Par04/mesh/setSizeOfZCells 3.4 mm"))
     }
 
-    @Test("For Geant4's example Par04, a student reads one input and returns shares, the layer running fastest")
-    func par04() throws {
+    @Test(
+        "For Geant4's example Par04, a student reads one input and returns shares, the layer running fastest",
+        .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"),
+        arguments: [ArrayTransform.Kind.shares, .quantiles, .auto])
+    func par04(kind: ArrayTransform.Kind) throws {
         let folder = try TemporaryFolder()
-        let parts = try Self.student(.shares, sigmas: [2.5, 0.5])
-        let graph = try #require(
-            StudentGraph(
-                parts.description.network, parts.weights, sigmas: [2.5, 0.5], parts.transform, for: Self.mesh))
-        try Data(graph.cFile(named: "par04.c")).write(to: URL(filePath: folder.path + "/par04.c"))
-        let library = try Self.library(of: ["par04"], in: folder)
-        defer { dlclose(library) }
-        typealias Generator =
-            @convention(c) (
-                UnsafePointer<Float>?, UnsafePointer<Float>, UnsafeMutablePointer<Float>
-            ) -> Int32
-        let generate = unsafeBitCast(
-            try #require(dlsym(library, "par04_generate_from_noise")), to: Generator.self)
+        let parts = try Self.student(kind, sigmas: [2.5, 0.5])
+        try Student(parts.description, parts.weights).writeONNX(
+            to: folder.path + "/par04.onnx", about: [], for: Self.mesh)
         let examples = try Student(parts.description, parts.weights).examples(conditions: Self.conditions, seed: 7)
-        for (number, example) in examples.enumerated() {
-            let energy = Self.conditions[number][0]
+        let inputs = (Self.conditions + [[1e6]]).enumerated().map { number, conditions in
             let noise = (0..<2).flatMap { call in
                 RandomStream(seed: 7, purpose: .evaluationNoise, draw: call)
                     .normal(Shape(1, parts.transform.width), step: 0, firstSample: number).elements
             }
-            var shares = [Float](repeating: .nan, count: 24)
-            #expect(generate(nil, noise + [energy / 1_024_000, 0.5, 0, 1], &shares) == 0)
+            return (noise + [conditions[0] / 1_024_000, 0.5, 0, 1]).map(Double.init)
+        }
+        let outputs = try ONNXRuntime.outputs(of: [(folder.path + "/par04.onnx", ["input": inputs])])[0]
+        #expect(outputs["status"] == [[0], [0], [0], [2]])
+        for (number, example) in examples.enumerated() {
+            let (energy, shares) = (
+                Self.conditions[number][0], try #require(outputs["examples"])[number].map { Float($0) }
+            )
             var expected: [Float] = []
             for radius in 0..<4 {
                 for angle in 0..<3 {

@@ -1,5 +1,6 @@
 import DMDModels
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -14,15 +15,17 @@ struct ArrayTransformTests {
 
     private static func transform(_ kind: ArrayTransform.Kind) throws -> ArrayTransform {
         try ArrayTransform(
-            kind, sizes: [5], parts: [2, 3], conditionWidths: [1], examples: showers, conditions: conditions)
+            kind, sizes: [5], detector: .init(parts: [2, 3]), examples: showers, conditions: conditions)
     }
 
     @Test(
         "A network's numbers have the requested deviation, and can be turned back into the data",
-        arguments: ArrayTransform.Kind.allCases.filter { $0 != .quantiles })
+        arguments: [ArrayTransform.Kind.shares, .sharesByEnergy])
     func roundTrip(_ kind: ArrayTransform.Kind) throws {
         let transform = try Self.transform(kind)
-        let encoded = zip(Self.showers, Self.conditions).map { transform.encoded($0, conditions: $1, sigmaData: 0.5) }
+        let encoded = zip(Self.showers, Self.conditions).map {
+            transform.encoded(floats: $0, conditions: $1, sigmaData: 0.5)
+        }
         #expect(encoded.allSatisfy { $0.count == transform.width })
         #expect(transform.width == ArrayTransform.width(kind, sizes: [5], parts: [2, 3]))
         for index in 0..<transform.width {
@@ -35,13 +38,14 @@ struct ArrayTransformTests {
                 "number \(index): \(mean), \(variance)")
         }
         for (values, (shower, conditions)) in zip(encoded, zip(Self.showers, Self.conditions)) {
-            let decoded = transform.decoded(values, conditions: conditions, sigmaData: 0.5)
+            let decoded = transform.decoded(floats: values, conditions: conditions, sigmaData: 0.5)
             let size = shower.reduce(0, +)
             #expect(zip(decoded, shower).allSatisfy { abs($0 - $1) < 1e-4 * size }, "\(decoded) is not \(shower)")
         }
     }
 
-    @Test("A rare value and a very small one survive the transform", arguments: [ArrayTransform.Kind.linear, .log])
+    @Test(
+        "A rare value and a very small one survive the transform", arguments: [ArrayTransform.Kind.auto, .linear, .log])
     func rareValues(_ kind: ArrayTransform.Kind) throws {
         // One example in a thousand has a hit in the second place.
         let examples = (0..<4000).map { number -> [Float] in
@@ -49,10 +53,10 @@ struct ArrayTransformTests {
             return [pow(10, -Float(number % 8)), hit]
         }
         let transform = try ArrayTransform(
-            kind, sizes: [2], parts: [], conditionWidths: [], examples: examples, conditions: examples.map { _ in [] })
+            kind, sizes: [2], examples: examples, conditions: examples.map { _ in [] })
         for example in examples[0..<8] {
-            let encoded = transform.encoded(example, conditions: [], sigmaData: 0.5)
-            let decoded = transform.decoded(encoded, conditions: [], sigmaData: 0.5)
+            let encoded = transform.encoded(floats: example, conditions: [], sigmaData: 0.5)
+            let decoded = transform.decoded(floats: encoded, conditions: [], sigmaData: 0.5)
             #expect(abs(decoded[1] - example[1]) < 0.01)
             // A small difference to the mean of 0.14 is rounded.
             #expect(kind == .linear || abs(decoded[0] / example[0] - 1) < 0.01, "\(decoded) is not \(example)")
@@ -63,9 +67,9 @@ struct ArrayTransformTests {
     func conditions() throws {
         func accepts(_ conditions: [Float], _ condition: Float) throws -> Bool {
             let transform = try ArrayTransform(
-                .linear, sizes: [1], parts: [], conditionWidths: [1], examples: conditions.map { [$0] },
+                .linear, sizes: [1], examples: conditions.map { [$0] },
                 conditions: conditions.map { [$0] })
-            return (try? transform.check([1], conditions: [condition])) != nil
+            return transform.conditionLimits[0].refusal(of: Double(condition)) == nil
         }
         #expect(try accepts((1...49).map { Float($0) }, 0))
         #expect(try !accepts((0...9).map { Float(1 << (2 * $0)) }, 0))
@@ -74,9 +78,9 @@ struct ArrayTransformTests {
     @Test("With shares, the network alone decides the energy of a shower, whatever its cells are")
     func total() throws {
         let transform = try Self.transform(.shares)
-        var values = transform.encoded(Self.showers[1], conditions: [100], sigmaData: 0.5)
+        var values = transform.encoded(floats: Self.showers[1], conditions: [100], sigmaData: 0.5)
         for index in 3..<values.count { values[index] += 0.1 * Float(index % 3) }
-        let cells = transform.decoded(values, conditions: [100], sigmaData: 0.5)
+        let cells = transform.decoded(floats: values, conditions: [100], sigmaData: 0.5)
         #expect(abs(cells.reduce(0, +) - Self.showers[1].reduce(0, +)) < 1e-3)
     }
 
@@ -89,9 +93,9 @@ struct ArrayTransformTests {
             return [0.5 * energy * (1 + fluctuation), index % 4 == 0 ? 0.1 * energy : 0, 0.3 * energy]
         }
         let transform = try ArrayTransform(
-            .sharesByEnergy, sizes: [3], parts: [3], conditionWidths: [1], examples: showers,
+            .sharesByEnergy, sizes: [3], detector: .init(parts: [3]), examples: showers,
             conditions: energies.map { [$0] })
-        let encoded = zip(showers, energies).map { transform.encoded($0, conditions: [$1], sigmaData: 1) }
+        let encoded = zip(showers, energies).map { transform.encoded(floats: $0, conditions: [$1], sigmaData: 1) }
         for range in [Float(1000)..<4000, 20_000..<50_000, 250_000..<1_000_000] {
             let rows = zip(encoded, energies).filter { range.contains($0.1) }.map(\.0)
             for column in [0, 3] {
@@ -102,10 +106,29 @@ struct ArrayTransformTests {
         }
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2000, 5), step: 0, firstSample: 0).elements
         let hits = energies.indices.count { index in
-            transform.decoded(Array(noise[5 * index..<5 * index + 5]), conditions: [energies[index]], sigmaData: 1)[1]
+            transform.decoded(
+                floats: Array(noise[5 * index..<5 * index + 5]), conditions: [energies[index]], sigmaData: 1)[1]
                 > 0
         }
         #expect((350...700).contains(hits), "\(hits)")
+    }
+
+    @Test(
+        "Standardised numbers of a map have the requested deviation, with and without their zeros",
+        arguments: [ArrayTransform.Kind.auto, .linear, .log])
+    func maps(_ kind: ArrayTransform.Kind) throws {
+        let maps = Self.showers.map { $0 + [-$0[0]] }
+        let transform = try ArrayTransform(kind, sizes: [2, 3], examples: maps)
+        let encoded = maps.map { transform.encoded(floats: $0, conditions: [], sigmaData: 0.5) }
+        for place in 0..<6 {
+            let (mean, square) = encoded.reduce((Float(0), Float(0))) {
+                ($0.0 + $1[place] / 40, $0.1 + $1[place] * $1[place] / 40)
+            }
+            #expect(
+                abs(mean) < 1e-3 && abs(square - (place == 1 ? 0 : 0.25)) < 1e-3, "number \(place): \(mean), \(square)")
+        }
+        // A network that misses an empty place by a fifth of a deviation still leaves it empty.
+        #expect(transform.decoded(floats: encoded[0].map { $0 + 0.1 }, conditions: [], sigmaData: 0.5)[3] == 0)
     }
 
     @Test("Data that do not suit the transform are refused")
@@ -113,42 +136,36 @@ struct ArrayTransformTests {
         func fault(_ kind: ArrayTransform.Kind, _ examples: [[Float]], _ conditions: [[Float]], parts: [Int] = [2])
             -> ArrayTransformError?
         {
-            do throws(ArrayFault) {
-                _ = try ArrayTransform(
-                    kind, sizes: [2], parts: parts, conditionWidths: [1], examples: examples, conditions: conditions)
-                return nil
-            } catch {
-                return error.problem
-            }
+            #expect(throws: ArrayFault.self) {
+                try ArrayTransform(
+                    kind, sizes: [2], detector: .init(parts: parts), examples: examples, conditions: conditions)
+            }?.problem
         }
-        #expect(fault(.linear, [[1, .nan]], [[1]]) == .notFinite)
-        #expect(fault(.log, [[1, -1]], [[1]]) == .negative)
-        #expect(fault(.log, [[0, 0]], [[1]]) == .nonePositive)
+        #expect(fault(.shares, [[1, -1]], [[1]]) == .negative)
+        #expect(fault(.shares, [[0, 0]], [[1]]) == .nonePositive)
+        #expect(fault(.quantiles, [[1, 1e30]], [[1]]) == .beyondFloat32)
         #expect(fault(.shares, [[1, 2]], [[0]]) == .noEnergy)
         #expect(fault(.sharesByEnergy, [[1, 2]], [[0]]) == .noEnergy)
         #expect(fault(.shares, [[1, 2]], [[1]], parts: [3]) == .otherDetector(cells: 3, values: 2))
         #expect(fault(.log, [[1, 2]], [[1]], parts: [3]) == .otherDetector(cells: 3, values: 2))
     }
 
-    @Test("An example that the transform was not learnt from is checked too")
+    @Test("An example that the transform was not learnt from is checked too, there and back")
     func laterFaults() throws {
-        // The conditions span more than a magnitude, so the network reads their logarithms.
-        let transform = try ArrayTransform(
-            .log, sizes: [2], parts: [], conditionWidths: [1], examples: [[1, 2], [3, 4]], conditions: [[1], [100]])
-        try transform.check([5, 0], conditions: [7])
-        func fault(_ example: [Float], _ conditions: [Float]) -> ArrayFault? {
-            do throws(ArrayFault) {
-                try transform.check(example[...], conditions: conditions, number: 7)
-                return nil
-            } catch {
-                return error
+        func fault(_ kind: ArrayTransform.Kind, _ example: [Double], energy: Double, count: Int = 1) throws
+            -> ArrayFault?
+        {
+            let transform = try Self.transform(kind)
+            return #expect(throws: ArrayFault.self) {
+                try transform.encoded(Array(repeating: (example, [energy]), count: count), first: 7, sigmaData: 0.5)
             }
         }
-        let inValues = try #require(fault([1, .nan], [7]))
-        #expect(inValues.problem == .notFinite && inValues.example == 7 && inValues.array == nil)
-        let inConditions = try #require(fault([1, 2], [.infinity]))
-        #expect(inConditions.problem == .notFinite && inConditions.array == 0)
-        #expect(fault([1, -1], [7])?.problem == .negative)
-        #expect(fault([1, 2], [0])?.problem == .conditionNotPositive)
+        let negative = try fault(.shares, [1, 0, -1, 0, 1], energy: 10)
+        #expect(negative?.problem == .negative && negative?.example == 7 && negative?.place == .value(2))
+        // The energies span more than a magnitude, so the network reads their logarithms.
+        #expect(try fault(.log, [1, 0, 8, 0, 0.2], energy: 0)?.place == .condition(0))
+        #expect(try fault(.linear, [1e6, 0, 8, 0, 0.2], energy: 10)?.problem == .lost(value: 1e6, back: 7000))
+        let moved = try fault(.quantiles, [0, 1e5, 0, 0, 0], energy: 10, count: 20)?.problem
+        #expect(moved.map { "\($0)".contains("of the showers' energy") } == true)
     }
 }

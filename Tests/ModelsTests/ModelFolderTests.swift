@@ -37,6 +37,18 @@ import Testing
         }
     }
 
+    @Test("A weight of the denoiser that is not finite is named")
+    func weightNotFinite() throws {
+        let folder = try FixtureFolder("tiny-sd15")
+        try ModelFolder(path: folder.path).checkWeightsAreFinite()
+        let file = URL(filePath: "\(folder.path)/\(Self.unet).safetensors")
+        // These bytes are a NaN in every type of floats.
+        try (Data(contentsOf: file).dropLast(4) + [0xFF, 0xFF, 0xFF, 0xFF]).write(to: file)
+        #expect { try folder.load { try ModelFolder(path: $0).checkWeightsAreFinite() } } throws: {
+            "\($0)".hasPrefix("\(file.path) has weights that are not finite: number ") && "\($0)".contains("nan")
+        }
+    }
+
     @Test("In bfloat16, the states stay close to float32", .enabled(if: Processor.hasBFloat16, "needs AVX512-BF16"))
     func bfloat16() throws {
         let fixture = try PipelineFixture("tiny-sdxl")

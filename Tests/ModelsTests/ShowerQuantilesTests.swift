@@ -1,5 +1,6 @@
 import DMDModels
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -17,7 +18,7 @@ struct ShowerQuantilesTests {
     }
     private static let transform = Result {
         try ArrayTransform(
-            .quantiles, sizes: [12], parts: [4, 4, 4], rings: [2, 2, 2], conditionWidths: [1], examples: showers,
+            .quantiles, sizes: [12], detector: .init(parts: [4, 4, 4], rings: [2, 2, 2]), examples: showers,
             conditions: energies.map { [$0] })
     }
 
@@ -30,7 +31,9 @@ struct ShowerQuantilesTests {
     @Test("The numbers are standard normal, and give the showers back with their empty cells")
     func roundTrip() throws {
         let transform = try Self.transform.get()
-        let rows = zip(Self.showers, Self.energies).map { transform.encoded($0, conditions: [$1], sigmaData: 1) }
+        let rows = zip(Self.showers, Self.energies).map {
+            transform.encoded(floats: $0, conditions: [$1], sigmaData: 1)
+        }
         #expect(rows.allSatisfy { $0.count == 16 } && transform.width == 16)
         for column in 0..<16 {
             let values = rows.map { $0[column] }
@@ -41,7 +44,7 @@ struct ShowerQuantilesTests {
             #expect(abs(mean) < 0.07 && (least...1.15).contains(square), "number \(column): \(mean), \(square)")
         }
         let changed = zip(rows, zip(Self.showers, Self.energies)).count { row, data in
-            !zip(transform.decoded(row, conditions: [data.1], sigmaData: 1), data.0).allSatisfy {
+            !zip(transform.decoded(floats: row, conditions: [data.1], sigmaData: 1), data.0).allSatisfy {
                 abs($0 - $1) <= 1e-3 * $1
             }
         }
@@ -53,7 +56,7 @@ struct ShowerQuantilesTests {
     func noise() throws {
         let transform = try Self.transform.get()
         let made = Self.energies.enumerated().map {
-            transform.decoded(Self.normal(16, sample: $0), conditions: [$1], sigmaData: 1)
+            transform.decoded(floats: Self.normal(16, sample: $0), conditions: [$1], sigmaData: 1)
         }
         let least = try #require(Self.showers.joined().filter { $0 > 0 }.min())
         #expect(made.joined().allSatisfy { $0 == 0 || $0 > 0.99 * least })
@@ -75,7 +78,7 @@ struct ShowerQuantilesTests {
     func extremes(number: Float) throws {
         for energy in [1e-3, 500, 1e7] as [Float] {
             let shower = try Self.transform.get().decoded(
-                (0..<16).map { _ in number }, conditions: [energy], sigmaData: 1)
+                floats: (0..<16).map { _ in number }, conditions: [energy], sigmaData: 1)
             #expect(shower.allSatisfy { $0 >= 0 && $0.isFinite })
         }
     }
@@ -86,9 +89,9 @@ struct ShowerQuantilesTests {
         #expect(try JSONDecoder().decode(ArrayTransform.self, from: Data(transform.json.utf8)) == transform)
         let fault = #expect(throws: ArrayFault.self) {
             try ArrayTransform(
-                .quantiles, sizes: [2], parts: [2], conditionWidths: [1], examples: [[1, 2], [1, .nan]],
+                .quantiles, sizes: [2], detector: .init(parts: [2]), examples: [[1, 2], [1, -1]],
                 conditions: [[5], [5]])
         }
-        #expect(fault?.problem == .notFinite && fault?.example == 1)
+        #expect(fault?.problem == .negative && fault?.example == 1)
     }
 }

@@ -20,11 +20,11 @@ struct ArrayRunTests {
 
     /// Writes 1,500 examples of 2 x 3 numbers. Each has an energy, which they are in proportion to. All numbers that example
     /// 1234 has in one of the arrays can be changed.
-    private func writeData(changing array: String = "", to value: Float = 0) throws -> String {
-        func energy(_ row: Int) -> Float { Float(1 + row % 50) }
+    private func writeData(changing array: String = "", to value: Float = 0, energyUnit: Float = 1) throws -> String {
+        func energy(_ row: Int) -> Float { energyUnit * Float(1 + row % 50) }
         try FileManager.default.createDirectory(atPath: data.folder, withIntermediateDirectories: true)
         let path = data.folder + "/events.h5"
-        try HDF5Array.write(
+        try writeArrays(
             to: path,
             [
                 (
@@ -47,7 +47,7 @@ struct ArrayRunTests {
     ) throws -> RunConfiguration {
         var configuration = TinyRun(folder: folder) { configuration in
             configuration.data.source = .file(path: path)
-            (configuration.data.values, configuration.data.conditions) = ("events", ["energies"])
+            (configuration.data.values, configuration.data.conditions) = (["events"], ["energies"])
             configuration.data.transform = .log
             configuration.network.backbone = backbone
             configuration.network.periodicAxis = backbone == .mlp ? 0 : 2
@@ -88,24 +88,25 @@ struct ArrayRunTests {
         let sampler = try RunSampler(export, configuration: configuration)
         let samples = try SampledArrays(sampler, configuration: configuration, count: 300, seed: 5)
         try samples.write(to: data.folder + "/made.h5")
-        let made = try ArrayData(path: data.folder + "/made.h5", values: "events", conditions: ["energies"])
-        #expect(made.values.sizes == [300, 2, 3])
-        let (values, conditions) = try made.examples(0..<300)
+        let made = try ArrayData(path: data.folder + "/made.h5", values: ["events"], conditions: ["energies"])
+        #expect(made.values[0].sizes == [300, 2, 3])
+        let rows = try made.rows(0..<300)
+        let (values, conditions) = (rows.flatMap(\.values), rows.map(\.conditions))
         #expect(conditions.allSatisfy { (1...50).contains($0[0]) } && values.allSatisfy { $0 >= 0 && $0.isFinite })
 
-        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [7], seed: 5)
+        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: ["7"], seed: 5)
         try chosen.write(to: data.folder + "/chosen.h5")
-        let sevens = try ArrayData(path: data.folder + "/chosen.h5", values: "events", conditions: ["energies"])
-        #expect(try sevens.examples(0..<3).conditions == [[7], [7], [7]])
+        let sevens = try ArrayData(path: data.folder + "/chosen.h5", values: ["events"], conditions: ["energies"])
+        #expect(try sevens.rows(0..<3).map(\.conditions) == [[7], [7], [7]])
         #expect(throws: DMDError.self) {
-            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [7, 8], seed: 5)
+            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: ["7", "8"], seed: 5)
         }
 
         // The exported file alone makes the same examples.
         _ = try export.write(to: data.folder + "/student.safetensors")
         let student = try Student(contentsOf: data.folder + "/student.safetensors")
         #expect(student.exampleSizes == [2, 3])
-        let again = try student.examples(conditions: conditions, seed: 5)
+        let again = try student.events(conditions: conditions, seed: 5).values
         // Batches of other sizes round differently.
         #expect(zip(again.joined(), values).allSatisfy { abs($0 - $1) <= 1e-3 * max(1, abs($1)) })
         #expect(throws: DMDError.self) { try student.examples(conditions: [[1, 2]]) }
@@ -120,7 +121,7 @@ struct ArrayRunTests {
             (0..<24).map { ($0 + row) % 3 == 0 ? 0 : energy(row) / 20 * (1 + Float((row + $0) % 5) / 10) }
         }
         for file in 1...2 {
-            try HDF5Array.write(
+            try writeArrays(
                 to: data.folder + "/showers_\(file).hdf5",
                 [
                     ("showers", [400, 24], { $0.flatMap { shower($0 + 400 * file) } }),
@@ -139,7 +140,7 @@ struct ArrayRunTests {
         let (source, detector) = try writeShowers()
         var configuration = try settings(writeData(), in: run.folder)
         configuration.data.source = .file(path: source)
-        (configuration.data.values, configuration.data.conditions) = ("showers", ["incident_energies"])
+        (configuration.data.values, configuration.data.conditions) = (["showers"], ["incident_energies"])
         (configuration.data.transform, configuration.data.calorimeter) = (.sharesByEnergy, detector)
         configuration.evaluate.images = 160
         try configuration.readNamedFiles(continuesRun: false)
@@ -150,9 +151,9 @@ struct ArrayRunTests {
             RunSampler(student(of: run, configuration), configuration: configuration), configuration: configuration,
             count: 50, seed: 5)
         try samples.write(to: data.folder + "/made.h5")
-        let made = try ArrayData(path: data.folder + "/made.h5", values: "showers", conditions: ["incident_energies"])
-        #expect(made.values.sizes == [50, 24] && made.conditions[0].sizes == [50, 1])
-        let cells = try made.values.examples(0..<50)
+        let made = try ArrayData(path: data.folder + "/made.h5", values: ["showers"], conditions: ["incident_energies"])
+        #expect(made.values[0].sizes == [50, 24] && made.conditions[0].sizes == [50, 1])
+        let cells = try made.values[0].examples(0..<50)
         #expect(cells.allSatisfy { $0 >= 0 && $0.isFinite } && cells.contains { $0 > 0 })
     }
 
@@ -162,7 +163,7 @@ struct ArrayRunTests {
         let (source, detector) = try writeShowers()
         var configuration = try settings(writeData(), in: run.folder, .dit)
         configuration.data.source = .file(path: source)
-        (configuration.data.values, configuration.data.conditions) = ("showers", ["incident_energies"])
+        (configuration.data.values, configuration.data.conditions) = (["showers"], ["incident_energies"])
         (configuration.data.transform, configuration.data.calorimeter) = (.quantiles, detector)
         (configuration.network.prediction, configuration.network.noiseSchedule) = (.flow, .flow)
         configuration.network.patch = [1, 2, 3]
@@ -177,13 +178,13 @@ struct ArrayRunTests {
         let teacher = try WeightsExport(checkpoint, role: .teacher, values: nil, configuration: configuration)
         let samples = try SampledArrays(
             RunSampler(teacher, configuration: configuration), configuration: configuration, count: 20,
-            conditions: [5000],
+            conditions: ["5000"],
             seed: 5)
         #expect(samples.networkCalls == 2 * configuration.evaluate.teacherHeunSteps - 1)
         try samples.write(to: data.folder + "/made.h5")
-        let made = try ArrayData(path: data.folder + "/made.h5", values: "showers", conditions: ["incident_energies"])
+        let made = try ArrayData(path: data.folder + "/made.h5", values: ["showers"], conditions: ["incident_energies"])
         // In the data, the detector sees 0.96 of the energy, give or take 0.03. That needs no training.
-        let seen = try (0..<20).map { try made.values.examples($0..<$0 + 1).reduce(0, +) / 5000 }
+        let seen = try (0..<20).map { try made.values[0].examples($0..<$0 + 1).reduce(0, +) / 5000 }
         #expect(abs(seen.sorted()[10] - 0.96) < 0.1, "\(seen)")
     }
 
@@ -215,27 +216,22 @@ struct ArrayRunTests {
     }
 
     @Test(
-        "A number that cannot be used is named by array and example, whether the transform is learnt from it or not",
-        arguments: [("events", .nan), ("events", -1), ("energies", .infinity)] as [(String, Float)])
+        "A number that cannot be used is named by array and example",
+        arguments: [("events", .nan), ("events", -.infinity), ("energies", .infinity)] as [(String, Float)])
     func badNumber(array: String, value: Float) throws {
         let path = try writeData(changing: array, to: value)
         let run = TemporaryRun()
         let configuration = try settings(path, in: run.folder)
         let source = try configuration.kind.open()
         let words = "\(path), \(array), example 1234 (counted from 0) cannot be used: it has "
-        // The transform of 500 examples in 20 slices is learnt without this one.
-        for most in [1 << 23, 0] {
-            #expect { try ArrayKind(configuration).check(source, mostLearnt: most) } throws: {
-                "\($0)".hasPrefix(words)
-            }
-        }
+        #expect(configuration.kind.findings(beforePreparationOf: source)[0].measured.hasPrefix(words))
         #expect { try runAllStages(configuration) } throws: { "\($0)".hasPrefix(words) }
     }
 
     @Test("The manual's C and C++ programs build, and make the examples that the Swift library makes")
     func manualPrograms() throws {
         let run = TemporaryRun()
-        let configuration = try settings(writeData(), in: run.folder)
+        let configuration = try settings(writeData(energyUnit: 2000), in: run.folder)
         _ = try runAllStages(configuration)
         _ = try student(of: run, configuration).write(to: data.folder + "/student.safetensors")
         let student = try Student(contentsOf: data.folder + "/student.safetensors")

@@ -72,8 +72,8 @@ struct ConfigurationFaultTests {
 
     @Test("A file that holds no arrays is the first reported fault, not the keys for arrays")
     func otherData() throws {
-        let path = FileManager.default.temporaryDirectory.path + "/events-\(UUID()).parquet"
-        try Data("PAR1".utf8).write(to: URL(filePath: path))
+        let path = FileManager.default.temporaryDirectory.path + "/events-\(UUID()).pdf"
+        try Data("%PDF".utf8).write(to: URL(filePath: path))
         defer { try? FileManager.default.removeItem(atPath: path) }
         let found = faults("data: {source: \(path), values: hits, conditions: [energy], transform: log}")
         #expect(found.count == 1 && found[0].hasPrefix("data.source: \(path) is not a file of arrays"), "\(found)")

@@ -21,13 +21,4 @@ struct DoubtTests {
         (configuration.distil.emaDecay, configuration.evaluate.student) = (0.98, .raw)
         #expect(configuration.doubts.isEmpty)
     }
-
-    @Test("A condition in another unit is named, and one at the edge of the data is not")
-    func conditions() {
-        let ranges = ConditionRanges([[1003, -1, 0], [99_000, 1, 1]], names: ["energy", "place"], widths: [1, 2])
-        #expect(ranges.doubt(about: [1000, -1, 0]) == nil && ranges.doubt(about: [100_000, 0, 1]) == nil)
-        #expect(ranges.doubt(about: [20, 0, 0]) == "the data have energy from about 1003 to 99000, not 20.0")
-        #expect(ranges.doubt(about: [2000, 0, -0.5])?.contains("place[1] from about 0 to 1.00") == true)
-        #expect(ConditionRanges([[], []], names: [], widths: []).text == nil)
-    }
 }

@@ -25,8 +25,16 @@ size_t dmd2_condition_count(const dmd2_student *student);
 
 /* Makes `count` examples. `conditions` holds the conditions of one example after the other. `values` gets the numbers of
    one example after the other. Both are in the units of the data. The same seed gives the same examples.
-   Returns 0, or 1 if the conditions cannot be used. */
+   Returns
+     0  the examples are made
+     1  no examples: a condition is not finite, is no class, or has a sign that the data do not have
+     2  the examples are made, but a condition lies outside the range of the data
+     3  no examples: float cannot hold these numbers; call dmd2_generate_double */
 int dmd2_generate(const dmd2_student *student, size_t count, const float *conditions, uint64_t seed, float *values);
+int dmd2_generate_double(const dmd2_student *student, size_t count, const double *conditions, uint64_t seed, double *values);
+
+/* Writes the least and the greatest number that the data have for a condition. Returns 0, or 1 if the file does not say. */
+int dmd2_condition_range(const dmd2_student *student, size_t index, double *least, double *most);
 
 #ifdef __cplusplus
 }

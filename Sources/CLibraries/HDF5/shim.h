@@ -6,6 +6,8 @@
 /* HDF5 names its constants by macros with casts and calls, which Swift does not see. */
 static inline hid_t shim_h5_default(void) { return H5P_DEFAULT; }
 static inline hid_t shim_h5_float32(void) { return H5T_NATIVE_FLOAT; }
+static inline hid_t shim_h5_uint8(void) { return H5T_NATIVE_UINT8; }
+static inline hid_t shim_h5_text(void) { return H5T_C_S1; }
 static inline hid_t shim_h5_float64(void) { return H5T_NATIVE_DOUBLE; }
 
 /* The type of so many bits in a machine word; negative if no word has this size. */
@@ -31,6 +33,33 @@ static inline hid_t shim_h5_open_to_read(const char *path, int locks) {
     hid_t file = H5Fopen(path, H5F_ACC_RDONLY, settings);
     H5Pclose(settings);
     return file;
+}
+
+/* Opens an array with a cache for all chunks that one row is in, up to 1 GiB. A chunk is inflated whole for any read, and the
+   default cache of 1 MiB would drop it before the next rows are read. */
+static inline hid_t shim_h5_open_array(hid_t file, const char *name) {
+    hid_t array = H5Dopen2(file, name, H5P_DEFAULT);
+    if (array < 0) return array;
+    hid_t settings = H5Dget_create_plist(array), space = H5Dget_space(array), type = H5Dget_type(array);
+    hsize_t sizes[H5S_MAX_RANK], chunk[H5S_MAX_RANK];
+    int rank = H5Pget_layout(settings) == H5D_CHUNKED ? H5Pget_chunk(settings, H5S_MAX_RANK, chunk) : 0;
+    H5Sget_simple_extent_dims(space, sizes, NULL);
+    double bytes = (double)H5Tget_size(type), chunks = 1;
+    for (int axis = 0; axis < rank; axis++) {
+        bytes *= (double)chunk[axis];
+        if (axis > 0) chunks *= (double)((sizes[axis] + chunk[axis] - 1) / chunk[axis]);
+    }
+    H5Tclose(type);
+    H5Sclose(space);
+    H5Pclose(settings);
+    bytes *= chunks;
+    if (rank < 1 || bytes > 1 << 30 || chunks > 1 << 16) return array;
+    H5Dclose(array);
+    hid_t access = H5Pcreate(H5P_DATASET_ACCESS);
+    H5Pset_chunk_cache(access, 64 * (size_t)chunks + 521, (size_t)bytes + (1 << 20), 0);
+    array = H5Dopen2(file, name, access);
+    H5Pclose(access);
+    return array;
 }
 
 /* Nobody else knows a new file, so it needs no lock. */

@@ -1,25 +1,33 @@
-import DMDFiles
+package import DMDFiles
 import Glibc
 import Synchronization
 
-/// Examples as arrays of numbers, and what is known about each of them.
+/// Examples as arrays of numbers or as columns of a table, and what is known about each of them.
 package struct ArrayData: Sendable {
-    /// What the networks learn.
-    package let values: any NumberArray
+    /// What the networks learn. An example has the numbers of all these arrays, side by side.
+    package let values: [any NumberArray]
     /// The conditions of each example, such as the energy of a particle. The networks read them.
     package let conditions: [any NumberArray]
+    /// The same arrays by the names that samples get.
+    package let valueFields: [Field], conditionFields: [Field]
+    /// How the files hold a table; nil if an example is a single array.
+    package private(set) var form: TableForm?
 
+    /// Arrays that are in no file.
     package init(values: any NumberArray, conditions: [any NumberArray]) {
-        (self.values, self.conditions) = (values, conditions)
+        self.init(values: [(values.name, values)], conditions: conditions.map { ($0.name, $0) })
     }
 
-    /// Opens a file, or several. `values` and `conditions` name their arrays. Conditions may also be paths of npy files.
-    ///
-    /// Throws: if an array cannot be used, or if they have different numbers of examples.
-    package init(
-        path: String, values: String, conditions: [String], layout: ExampleLayout = .auto
-    ) throws(DatasetError) {
-        try self.init(files: ArrayFile.files(at: path), values: values, conditions: conditions, layout: layout)
+    private typealias Named = (name: String, array: any NumberArray)
+
+    private init(values: [Named], conditions: [Named]) {
+        func field(_ named: Named) -> Field {
+            Field(
+                name: named.name, sizes: Array(named.array.sizes.dropFirst()), kind: named.array.kind,
+                words: named.array.words)
+        }
+        (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
+        (valueFields, conditionFields) = (values.map(field), conditions.map(field))
     }
 
     /// Opening thousands of files takes seconds, and a program needs them several times. So the last ones are kept.
@@ -28,75 +36,113 @@ package struct ArrayData: Sendable {
 
     /// What the result of opening files depends on.
     private struct Key: Equatable {
-        let files: [String], values: String, conditions: [String], layout: ExampleLayout
-        /// The place, the size and the time of each file, which tell if it has changed.
-        let states: [[Int]]
+        let files: [String], values: [String], conditions: [String], layout: ExampleLayout
+        let states: [FileState?]
     }
 
-    /// The same as ``init(path:values:conditions:layout:)``, but quick if nothing has changed since the last call.
-    package static func open(
-        path: String, values: String, conditions: [String], layout: ExampleLayout
-    ) throws(DatasetError) -> ArrayData {
-        let files = try ArrayFile.files(at: path)
-        guard files.count >= fewestKept else {
-            return try ArrayData(files: files, values: values, conditions: conditions, layout: layout)
-        }
+    /// Opens a file, or several. `values` and `conditions` name their arrays, as ``ColumnChoice`` says. Conditions may also be
+    /// paths of npy files.
+    ///
+    /// Throws: if an array cannot be used, or if they have different numbers of examples.
+    package init(
+        path: String, values: [String], conditions: [String], layout: ExampleLayout = .auto, order: FileOrder = .numbers
+    ) throws(DatasetError) {
+        let files = try ArrayFile.files(at: path, order: order)
         var all = files
-        for name in conditions where ArrayFile.isNPY(name) { all += try ArrayFile.files(at: name) }
-        let states = all.map { file in
-            var status = stat()
-            guard stat(file, &status) == 0 else { return [Int]() }
-            return [Int(status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec]
+        for name in conditions where ArrayFile.isNPY(name) { all += try ArrayFile.files(at: name, order: order) }
+        let key = Key(
+            files: all, values: values, conditions: conditions, layout: layout, states: all.map(FileState.init))
+        if let kept = Self.kept.withLock({ $0 }), kept.key == key {
+            self = kept.data
+            return
         }
-        let key = Key(files: all, values: values, conditions: conditions, layout: layout, states: states)
-        if let kept = kept.withLock({ $0 }), kept.key == key { return kept.data }
-        let data = try ArrayData(files: files, values: values, conditions: conditions, layout: layout)
-        kept.withLock { $0 = (key, data) }
-        return data
+        try self.init(files: files, values: values, conditions: conditions, layout: layout, order: order)
+        if files.count >= Self.fewestKept { Self.kept.withLock { [self] in $0 = (key, self) } }
     }
 
     /// The same for files that are already known.
     package init(
-        files: [String], values: String, conditions: [String], layout: ExampleLayout = .auto
+        files all: [String], values: [String], conditions: [String], layout: ExampleLayout = .auto,
+        order: FileOrder = .numbers
     ) throws(DatasetError) {
-        var series = try ArraySeries(files: files, array: values, countsLast: layout == .last)
+        let files = try ArrayFile.withRows(all)
+        let choice = try ColumnChoice(in: files[0], values: values, conditions: conditions)
+        var series = try ArraySeries(files: files, array: choice.values[0], countsLast: layout == .last)
         var (chosen, other) = (layout, nil as ExampleLayout?)
         let sizes = series.first.sizes
         if layout == .auto && files.count == 1 && series.first.isReversed && sizes.count > 1 {
             (chosen, other) = sizes[sizes.count - 1] > sizes[0] ? (.last, .first) : (.first, .last)
-            if chosen == .last { series = try ArraySeries(files: files, array: values, countsLast: true) }
+            if chosen == .last { series = try ArraySeries(files: files, array: choice.values[0], countsLast: true) }
         }
-        var others: [ArraySeries] = []
-        for name in conditions {
+        var (further, others): ([ArraySeries], [ArraySeries]) = ([], [])
+        for name in choice.values.dropFirst() {
+            further.append(try ArraySeries(files: files, array: name, countsLast: chosen == .last))
+        }
+        var notes = try ArrayFile.notes(on: files[0]) + choice.notes
+        for name in choice.conditions {
             let isFile = ArrayFile.isNPY(name)
-            others.append(
-                try ArraySeries(
-                    files: isFile ? ArrayFile.files(at: name) : files, array: isFile ? "" : name,
-                    countsLast: chosen == .last))
+            let own = isFile ? try ArrayFile.files(at: name, order: order) : files
+            if isFile, order == .numbers { try ArrayFile.checkNumbers(of: files, own) }
+            if own.count == 1, let note = Self.noteOnOrder(of: files, list: name) { notes.append(note) }
+            others.append(try ArraySeries(files: own, array: isFile ? "" : name, countsLast: chosen == .last))
         }
-        if chosen == .auto {
+        if chosen == .auto && !further.isEmpty && sizes.count == 1 {
+            chosen = .first
+        } else if chosen == .auto {
             let (found, isCertain) = ArraySeries.layout(series, conditions: others)
             (chosen, other) = (found, isCertain ? nil : found == .files ? .first : .files)
         }
-        if chosen == .files && !series.areEqual {
+        if chosen == .files, let uneven = ([series] + further).first(where: { !$0.areEqual }) {
             throw .badArray(
-                name: series.first.name,
+                name: uneven.first.name,
                 problem:
                     "it has another size than in other files, so a file is not one example; set data.examples to first")
         }
-        self.init(
-            values: series.joined(chosen, counts: series.counts),
-            conditions: others.map { $0.joined(chosen, counts: series.counts) })
-        if let other = self.conditions.first(where: { $0.count != self.values.count }) {
+        // Equal sums could hide that the rows of each file are paired with those of another.
+        for own in further + others where chosen != .files && own.files.count == files.count && own.singleNumbers == nil
+        {
+            guard files.count > 1, let file = files.indices.first(where: { own.counts[$0] != series.counts[$0] }) else {
+                continue
+            }
             throw .countsDiffer(
-                first: self.values.name, firstCount: self.values.count, second: other.name, secondCount: other.count)
+                first: ArrayFile.name(of: series.array, in: files[file]), firstCount: series.counts[file],
+                second: ArrayFile.name(of: own.array, in: own.files[file]), secondCount: own.counts[file])
         }
+        let form = try TableForm(of: files[0], choice)
+        func named(_ own: ArraySeries, name: String) -> Named {
+            (form?.column(name) ?? ArrayFile.fieldName(name), own.joined(chosen, counts: series.counts))
+        }
+        self.init(
+            values: zip([series] + further, choice.values).map(named),
+            conditions: zip(others, choice.conditions).map(named))
+        if let other = (self.values + self.conditions).first(where: { $0.count != count }) {
+            throw .countsDiffer(
+                first: self.values[0].name, firstCount: count, second: other.name, secondCount: other.count)
+        }
+        if choice.contents.isOfPar04, Set(files.map(Par04File.angle)).count > 1, !conditions.contains("angle") {
+            notes.append("the files have particles of several angles; add angle to data.conditions, or name one file")
+        }
+        (self.form, isOfPar04) = (form, choice.contents.isOfPar04)
         origin = Origin(
-            fileCount: series.files.count,
-            sizes: series.areEqual && !series.first.isSingleNumber ? series.first.sizes : [],
-            isReversed: series.files.count == 1, otherLayout: other,
-            notesOnUnits: ([series] + others).compactMap(\.noteOnUnits))
+            fileCount: files.count,
+            sizes: series.areEqual && !series.first.isSingleNumber && form == nil ? series.first.sizes : [],
+            isReversed: files.count == 1, otherLayout: other,
+            notes: ([series] + further + others).compactMap(\.noteOnUnits) + notes)
     }
+
+    /// One list has the conditions of all files. Whoever made it from a sorted list of their names has another order.
+    private static func noteOnOrder(of files: [String], list: String) -> String? {
+        let (numbers, characters) = (FileOrder.numbers.sorted(files), FileOrder.characters.sorted(files))
+        guard numbers != characters else { return nil }
+        let shown = files.prefix(3).map { $0.split(separator: "/").suffix(2).joined(separator: "/") }.listed()
+        return files == numbers
+            ? "the files are in the order of their numbers (\(shown), …), which \(list) must have too"
+            : "this run keeps the files in the order of their characters (\(shown), …); if \(list) has that of their "
+                + "numbers, begin a new run"
+    }
+
+    /// True if the cells of an example are in the order of Par04: radius, angle, layer.
+    package private(set) var isOfPar04 = false
 
     /// Where the examples come from.
     private struct Origin: Sendable {
@@ -107,10 +153,18 @@ package struct ArrayData: Sendable {
         let isReversed: Bool
         /// The other layout that these files can have, if nobody has chosen one.
         let otherLayout: ExampleLayout?
-        let notesOnUnits: [String]
+        let notes: [String]
     }
 
     private var origin: Origin?
+
+    /// The sizes of an example. Several arrays of equal sizes are its channels, and others lie in one row.
+    package var sizes: [Int] {
+        let first = valueFields[0]
+        if valueFields.count == 1 { return first.sizes }
+        let areChannels = first.width > 1 && valueFields.allSatisfy { $0.sizes == first.sizes }
+        return areChannels ? [valueFields.count] + first.sizes : [valueFields.width]
+    }
 
     /// What an example is: `64 events of 8 x 16 numbers, from 64 files`.
     package var summary: String {
@@ -118,7 +172,7 @@ package struct ArrayData: Sendable {
             let text = sizes.map(NumberText.count).joined(separator: " x ")
             return text.isEmpty || text == "1" ? "1 number" : "\(text) numbers"
         }
-        let (fileCount, each) = (origin?.fileCount ?? 1, numbers(values.sizes.dropFirst()))
+        let (fileCount, each) = (origin?.fileCount ?? 1, numbers(sizes))
         let files = fileCount == 1 ? "" : ", from \(NumberText.count(fileCount)) files"
         if count == fileCount && count > 1 { return "\(NumberText.count(count)) events of \(each)\(files)" }
         let sizes = fileCount == 1 ? [] : origin?.sizes ?? []
@@ -126,11 +180,8 @@ package struct ArrayData: Sendable {
             + (sizes.isEmpty ? "" : " of \(numbers(sizes))")
     }
 
-    /// What to do if the files leave a doubt about their meaning.
-    package var doubt: String? {
-        let doubts = [doubtAboutLayout].compactMap(\.self) + (origin?.notesOnUnits ?? [])
-        return doubts.isEmpty ? nil : doubts.joined(separator: "; ")
-    }
+    /// What to do if the files leave a doubt about their meaning, and what was left out.
+    package var doubts: [String] { [doubtAboutLayout].compactMap(\.self) + (origin?.notes ?? []) }
 
     private var doubtAboutLayout: String? {
         if let origin, let other = origin.otherLayout, origin.isReversed {
@@ -146,22 +197,111 @@ package struct ArrayData: Sendable {
         }
     }
 
-    package var count: Int { values.count }
-    /// How many numbers are known about an example.
-    package var conditionWidth: Int { conditions.reduce(0) { $0 + $1.width } }
+    package var count: Int { values[0].count }
+}
 
-    /// Returns the values of neighbouring examples, and for each example the numbers that are known about it.
-    package func examples(_ range: Range<Int>) throws(DatasetError) -> (values: [Float], conditions: [[Float]]) {
-        (try values.examples(range), try conditions(range))
+// MARK: - Reading
+
+extension ArrayData {
+    /// An example and its conditions, in the units of the data.
+    package typealias Row = (values: [Double], conditions: [Double])
+
+    /// Sums and squares of larger numbers overflow. Only marks of missing numbers are that large.
+    private static let largest = 1e300
+
+    /// Passes some examples to `visit`, with their numbers. Ascending numbers are read in long runs, so that a compressed file is
+    /// inflated once.
+    ///
+    /// Throws: if a number is missing or infinite, with its place.
+    package func forEachRow(
+        _ indices: some RandomAccessCollection<Int>, readsValues: Bool = true, visit: (_ index: Int, Row) throws -> Void
+    ) throws {
+        let width = max(1, (readsValues ? valueFields.width : 0) + conditionFields.width)
+        var rest = indices[...]
+        while let first = rest.first {
+            var last = first - 1
+            let run = rest.prefix { index in
+                guard index > last, (index - last - 1) * width <= 1 << 12, (index - first) * width < 1 << 20 else {
+                    return false
+                }
+                last = index
+                return true
+            }
+            let (values, conditions) = (
+                try Run(readsValues ? values : [], first...last), try Run(conditions, first...last)
+            )
+            for index in run { try visit(index, (try values.row(index), try conditions.row(index))) }
+            rest = rest[run.endIndex...]
+            FileProgress.note()
+        }
     }
 
-    /// Returns the numbers that are known about neighbouring examples, in a list for each example.
-    package func conditions(_ range: Range<Int>) throws(DatasetError) -> [[Float]] {
-        var rows = [[Float]](repeating: [], count: range.count)
-        for array in conditions {
-            let numbers = try array.examples(range)
-            for index in rows.indices { rows[index] += numbers[index * array.width..<(index + 1) * array.width] }
-        }
+    /// Some examples, in this order.
+    package func rows(_ indices: some RandomAccessCollection<Int>) throws -> [Row] {
+        var rows: [Row] = []
+        try forEachRow(indices) { rows.append($1) }
         return rows
+    }
+
+    /// Neighbouring examples of some arrays.
+    private struct Run {
+        private var parts: [(array: any NumberArray, width: Int, numbers: [Double])] = []
+        private let first: Int, width: Int
+
+        init(_ arrays: [any NumberArray], _ range: ClosedRange<Int>) throws(DatasetError) {
+            for array in arrays { parts.append((array, array.width, try array.examples(Range(range)))) }
+            (first, width) = (range.lowerBound, parts.reduce(0) { $0 + $1.width })
+        }
+
+        func row(_ example: Int) throws(DatasetError) -> [Double] {
+            var row: [Double] = []
+            row.reserveCapacity(width)
+            for part in parts.indices {
+                let width = parts[part].width
+                for place in 0..<width {
+                    let number = parts[part].numbers[(example - first) * width + place]
+                    guard abs(number) <= ArrayData.largest else { throw fault(number, part, example, place) }
+                    row.append(number)
+                }
+            }
+            return row
+        }
+
+        private func fault(_ number: Double, _ part: Int, _ example: Int, _ place: Int) -> DatasetError {
+            let kind = number.isFinite ? "values beyond 1e300" : "missing or infinite values"
+            return .badArray(
+                name: parts[part].array.place(of: example),
+                problem:
+                    "it has \(kind)\(parts[part].width > 1 ? ", first in its number \(place)" : ""); put numbers in "
+                    + "their place, or leave such examples out")
+        }
+    }
+
+    /// The place of an example's value or condition, for messages.
+    package func place(of example: Int, number: Int, isCondition: Bool) -> String {
+        let (arrays, fields) = isCondition ? (conditions, conditionFields) : (values, valueFields)
+        return arrays[fields.ranges.firstIndex { $0.contains(number) } ?? 0].place(of: example)
+    }
+}
+
+extension ArrayFile {
+    /// Leaves out tables without rows, as threads of Geant4 without events write them, unless all are such.
+    package static func withRows(_ files: [String]) throws(DatasetError) -> [String] {
+        var kept: [String] = []
+        for file in files {
+            if isNamedAsText(file), expectedFormat(file) == .text, try TextTable.open(file).rowCount == 0 { continue }
+            kept.append(file)
+        }
+        return kept.isEmpty ? files : kept
+    }
+
+    /// What people should know about how a file is read.
+    package static func notes(on path: String) throws(DatasetError) -> [String] {
+        expectedFormat(path) == .text ? try TextTable.open(path).notes : []
+    }
+
+    /// What samples call an array. A file of conditions is called the same from every folder.
+    package static func fieldName(_ name: String) -> String {
+        name.isEmpty ? "examples" : isNPY(name) ? String(name.split(separator: "/").last ?? "") : name
     }
 }

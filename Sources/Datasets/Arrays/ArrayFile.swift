@@ -2,64 +2,91 @@ import DMDFiles
 import Foundation
 import Glibc
 
-/// Files of arrays. The signature decides the format, and the name only if there is no such file.
+/// Files of arrays, and tables, whose columns are arrays. The signature decides the format, and the name only if there is none.
 package enum ArrayFile {
-    private enum Format {
+    enum Format: Equatable {
         /// HDF5, and so NetCDF-4 and MATLAB's newer files.
         case hdf5
         /// One array of NumPy, or several in a zip file.
         case npy, npz
         case netCDF3
+        /// A ``TextTable``.
+        case text
         /// A format that holds arrays, but is not read. The text says what it is, and what to do.
         case foreign(String)
     }
 
-    private static let endings = ["h5", "hdf", "hdf5", "he5", "nc", "nc4", "npy", "npz", "root", "mat"]
+    private static let endings = ["h5", "hdf", "hdf5", "he5", "nc", "nc4", "npy", "npz", "root", "mat", "parquet"]
 
-    /// True for files of arrays, whatever their name, for folders of them, and for paths with such an extension.
+    /// True for files of arrays, whatever their name, for folders and patterns of them, and for paths with such an extension.
     package static func isAt(_ path: String) -> Bool {
-        DataFile.isFolder(path) ? areIn(path) : isNamed(path) || format(path) != nil
+        if DataFile.isFolder(path) { return areIn(path) }
+        if isPattern(path) { return isNamed(path) || matches(of: path).min().map(isAt) == true }
+        // The digits are a table too.
+        if path.hasSuffix(".gz"), DigitsRecords.areAt(path) { return false }
+        return isNamed(path) || format(path) != nil
     }
 
-    /// True for paths with the extension of a file of arrays, such as `.h5`, `.nc` and `.npy`.
+    /// True for paths with the extension of a file of arrays, such as `.h5`, `.npy` and `.csv`.
     package static func isNamed(_ path: String) -> Bool {
-        path.contains(".") && endings.contains(path.split(separator: ".").last?.lowercased() ?? "")
+        isNamedAsText(path) || endings.contains(FileExtension.of(path))
+    }
+
+    static func isNamedAsText(_ path: String) -> Bool { ["csv", "tsv", "tab"].contains(ending(ofText: path)) }
+
+    /// The extension without `.gz`.
+    static func ending(ofText path: String) -> String {
+        FileExtension.of(FileExtension.of(path) == "gz" ? FileExtension.stem(of: path) : path)
     }
 
     /// The format of a file that should hold arrays. If its signature does not tell, its name does, and the reader says
     /// what is wrong.
-    private static func expectedFormat(_ path: String) -> Format {
-        format(path) ?? (isNPY(path) ? .npy : path.lowercased().hasSuffix(".npz") ? .npz : .hdf5)
+    static func expectedFormat(_ path: String) -> Format {
+        format(path)
+            ?? (isNPY(path) ? .npy : FileExtension.of(path) == "npz" ? .npz : isNamedAsText(path) ? .text : .hdf5)
     }
 
     /// True for the path of a single NumPy array.
-    static func isNPY(_ path: String) -> Bool { path.lowercased().hasSuffix(".npy") }
+    package static func isNPY(_ path: String) -> Bool { path.lowercased().hasSuffix(".npy") }
 
     /// Nil if there is no such file, or if it has another format.
     private static func format(_ path: String) -> Format? {
         guard let file = try? OpenFile(path: path), let start = try? file.bytes(0..<min(512, file.byteCount)) else {
             return nil
         }
-        func begins(_ bytes: [UInt8]) -> Bool { start.starts(with: bytes) }
-        if begins([0x93] + Array("NUMPY".utf8)) { return .npy }
+        if start.starts(with: NPYFile.signature) { return .npy }
         if NPZFile.isNPZ(start) { return .npz }
         if NetCDF3File.isNetCDF3(start) { return .netCDF3 }
-        if begins(Array("CDF".utf8)) {
-            return .foreign("it is a NetCDF file of an unknown version; convert it with `nccopy -k nc4`")
+        if let problem = foreignFormat(path, start: start) { return .foreign(problem) }
+        if isHDF5(file) { return .hdf5 }
+        return isNamedAsText(path) || ["txt", "dat"].contains(ending(ofText: path)) && isTable(file) ? .text : nil
+    }
+
+    /// What a file is that is not read, and how to convert it.
+    private static func foreignFormat(_ path: String, start: [UInt8]) -> String? {
+        func begins(_ text: String) -> Bool { start.starts(with: text.utf8) }
+        func table(_ name: String, _ frame: String) -> String {
+            "it is \(name); save it as CSV in Python: import pandas\(frame.contains("uproot") ? ", uproot" : ""); \(frame).to_csv('events.csv', index=False)"
         }
-        if begins(Array("root".utf8)) {
-            return .foreign(
-                "it is a ROOT file; save its arrays in Python: numpy.savez('events.npz', "
-                    + "**uproot.open(path)['TREE'].arrays(library='np'))")
-        }
-        if begins([0x0E, 0x03, 0x13, 0x01]) { return .foreign("it is an HDF4 file; convert it with `h4toh5`") }
-        if begins(Array("MATLAB 5.0".utf8)) {
-            return .foreign("it is an old MATLAB file; save it with `save(name, '-v7.3')`")
-        }
+        let quoted = "'" + path.replacing("\\", with: "\\\\").replacing("'", with: "\\'").onOneLine + "'"
         if LFSPointer.begins(start) && isNamed(path) {
-            return .foreign("it is only a Git LFS pointer; run `git lfs pull` in its folder")
+            return "it is only a Git LFS pointer; run `git lfs pull` in its folder"
         }
-        return isHDF5(file) ? .hdf5 : nil
+        let isSheet = begins("PK\u{3}\u{4}") || start.starts(with: [0xD0, 0xCF, 0x11, 0xE0])
+        if isSheet, ["xlsx", "xlsm", "xls", "ods", "csv"].contains(FileExtension.of(path)) {
+            return "it is a spreadsheet; save its sheet as CSV"
+        }
+        // The first name of a table of text can begin like a signature.
+        if isNamedAsText(path), !start.contains(0) { return nil }
+        if begins("CDF") { return "it is a NetCDF file of an unknown version; convert it with `nccopy -k nc4`" }
+        if begins("root") {
+            return table("a ROOT file", "pandas.DataFrame(uproot.open(\(quoted))['TREE'].arrays(library='np'))")
+        }
+        if begins("PAR1") { return table("a Parquet file", "pandas.read_parquet(\(quoted))") }
+        if begins("ARROW1") || begins("FEA1") { return table("a Feather file", "pandas.read_feather(\(quoted))") }
+        if start.starts(with: [0x0E, 0x03, 0x13, 0x01]) { return "it is an HDF4 file; convert it with `h4toh5`" }
+        if begins("MATLAB 5.0") { return "it is an old MATLAB file; save it with `save(name, '-v7.3')`" }
+        return nil
     }
 
     /// HDF5's signature is at byte 0, 512, 1024 or a later power of two. Other programs may have written before it.
@@ -73,90 +100,106 @@ package enum ArrayFile {
         return false
     }
 
-    /// Opens an array of a file, or joins those of all ``files(at:)``. `name` is its name inside the file, such as
+    /// True for a text that is mostly numbers. One whole number in each line is a list of prompts: classes of DiT.
+    private static func isTable(_ file: OpenFile) -> Bool {
+        guard let bytes = try? file.start(1 << 16),
+            let text = try? TextTable.text(of: FileContent(bytes, name: file.path)), let layout = try? TextLayout(text)
+        else { return false }
+        return layout.numberShare > 0.5 && (layout.columnCount > 1 || bytes.contains(DecimalMark.point.rawValue))
+    }
+
+    /// Opens an array of a file, or joins those of all ``files(at:order:)``. `name` is its name inside the file, such as
     /// `showers` or `group/values`; it is empty for npy. The first dimension counts the examples.
     ///
-    /// Throws: if there is no such array, or if it does not hold numbers.
+    /// Throws: if there is no such array, or if it holds neither numbers nor classes.
     package static func open(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
         let series = try ArraySeries(files: files(at: path), array: name)
         return series.files.count == 1 ? series.first : series.joined(.first, counts: series.counts)
     }
 
     /// What an array is called in messages.
-    static func name(of array: String, in path: String) -> String { array.isEmpty ? path : "\(path), \(array)" }
-
-    /// The files that a path names, in the order of their names: those of a folder, or several if the name of the file has a
-    /// `*`, as in a shell.
-    ///
-    /// Throws: if no file has such a name.
-    package static func files(at path: String) throws(DatasetError) -> [String] {
-        if DataFile.isFolder(path) {
-            let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
-            let found = names.filter { isNamed($0) && !FileListing.isSystemFile($0) }.sorted()
-            guard !found.isEmpty else { throw .unreadable(path: path, reason: "the folder has no files of arrays") }
-            return found.map { path + (path.hasSuffix("/") ? "" : "/") + $0 }
-        }
-        let pattern = URL(filePath: path).lastPathComponent
-        guard pattern.contains("*"), !FileManager.default.fileExists(atPath: path) else { return [path] }
-        let folder = String(path.dropLast(pattern.count))
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.isEmpty ? "." : folder)) ?? []
-        let found = names.filter { fnmatch(pattern, $0, FNM_PERIOD) == 0 }.sorted()
-        guard !found.isEmpty else { throw .unreadable(path: path, reason: "no file has such a name") }
-        return found.map { folder + $0 }
-    }
-
-    /// True for folders with files of arrays, and with neither pictures, archives nor folders beside them.
-    private static func areIn(_ path: String) -> Bool {
-        guard let stream = opendir(path) else { return false }
-        defer { closedir(stream) }
-        var areFound = false
-        while let entry = readdir(stream) {
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(field: $0) }
-            if name == "." || FileListing.isSystemFile(name) { continue }
-            if Int(entry.pointee.d_type) == Int(DT_DIR) || FileExtension.isPicture(name)
-                || ["tar", "zip", "mdb"].contains(FileExtension.of(name))
-            {
-                return false
-            }
-            areFound = areFound || isNamed(name)
-        }
-        return areFound
+    static func name(of array: String, in path: String) -> String {
+        array.isEmpty ? path : "\(path), \(array.onOneLine)"
     }
 
     /// Opens an array of a single file.
     static func openFile(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
         switch expectedFormat(path) {
-        case .npy:
-            guard name.isEmpty else {
-                throw .badArray(
-                    name: path,
-                    problem: "an npy file has a single array without a name, but the configuration asks for `\(name)`; "
-                        + "leave data.values out, and name other npy files in data.conditions")
-            }
-            return try NPYFile(path: path)
-        case .npz: return try NPZFile(path: path).array(name)
-        case .netCDF3: return try NetCDF3File(path: path).array(name)
+        case .npy: try NPYFile(path: path).array(name)
+        case .npz: try NPZFile(path: path).array(name)
+        case .netCDF3: try NetCDF3File(path: path).array(name)
+        case .text: try TextTable.open(path).array(name)
         case .foreign(let problem): throw .badArray(name: path, problem: problem)
-        case .hdf5: return try HDF5Array(path: path, array: name)
+        case .hdf5: try openHDF5(path, array: name)
         }
+    }
+
+    /// Opens an array of the file, or else one that its arrays stand for: a column of a data frame, or Par04's showers.
+    private static func openHDF5(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
+        let array: HDF5Array
+        do throws(DatasetError) {
+            array = try HDF5Array(path: path, array: name)
+        } catch {
+            guard case .noArray = error else { throw error }
+            let stored = try HDF5Array.contents(of: path)
+            for group in stored.frames where name.hasPrefix(group + "/") {
+                let column = String(name.dropFirst(group.count + 1))
+                if let found = try PandasFrame(group, in: path)?.array(column) { return found }
+            }
+            if let found = Par04File(path: path, arrays: stored.arrays)?.array(name) { return found }
+            throw .noArray(path: path, wanted: name, found: try contents(of: path).arrays.listed(most: 40))
+        }
+        return array.holdsTexts
+            ? try WordArray(name: array.name, sizes: array.isSingleNumber ? [] : array.sizes, read: array.texts) : array
     }
 
     /// What a file holds.
     package struct Contents: Sendable, Equatable {
-        /// The names of the arrays, for ``open(_:array:)``.
+        /// The names of the arrays, for ``open(_:array:)``. A column of a table in the file is `table/column`.
         package var arrays: [String] = []
+        /// The names of those tables. The empty one is the file itself.
+        package var tables: [String] = []
         /// The names of what cannot be opened, each with the reason.
         package var closed: [String] = []
+        /// The groups in which pandas has saved a data frame.
+        var frames: [String] = []
+        /// True for a ``Par04File``.
+        var isOfPar04 = false
+
+        /// Adds an array, or a table if it has columns.
+        mutating func add(_ name: String, columns: [String]) {
+            guard !columns.isEmpty else { return arrays.append(name) }
+            tables.append(name)
+            arrays += columns.map { name.isEmpty ? $0 : name + "/" + $0 }
+        }
     }
 
     /// Lists what a file holds. Throws: if it is no file of arrays.
     package static func contents(of path: String) throws(DatasetError) -> Contents {
+        var contents = Contents()
         switch expectedFormat(path) {
-        case .npy: Contents(arrays: [""])
-        case .npz: Contents(arrays: try NPZFile(path: path).names)
-        case .netCDF3: Contents(arrays: try NetCDF3File(path: path).names)
+        case .npy: contents.add("", columns: try NPYFile(path: path).columns)
+        case .npz: contents = try NPZFile(path: path).contents
+        case .netCDF3: contents.arrays = try NetCDF3File(path: path).names
+        case .text:
+            let table = try TextTable.open(path)
+            guard table.rowCount > 0 else { throw .badArray(name: path, problem: "it has no rows") }
+            contents.add("", columns: table.names)
         case .foreign(let problem): throw .badArray(name: path, problem: problem)
-        case .hdf5: try HDF5Array.contents(of: path)
+        case .hdf5:
+            contents = try HDF5Array.contents(of: path)
+            for group in contents.frames {
+                if let frame = try PandasFrame(group, in: path) {
+                    contents.add(group, columns: frame.names)
+                } else {
+                    contents.closed.append(
+                        "\(group): its columns have several levels of names; save it with plain ones")
+                }
+            }
+            if let file = Par04File(path: path, arrays: contents.arrays) {
+                (contents.arrays, contents.isOfPar04) = (file.names, true)
+            }
         }
+        return contents
     }
 }

@@ -1,3 +1,5 @@
+import DMDFiles
+
 /// Why an array cannot be used, and what to do.
 struct ArrayProblem: Error, Equatable {
     let text: String
@@ -5,7 +7,13 @@ struct ArrayProblem: Error, Equatable {
     init(_ text: String) { self.text = text }
 
     static let words = ArrayProblem(
-        "it holds words; save a number for each, or a column for each word with 1 where it is and 0 elsewhere")
+        "it holds words, but not as a column with one for each example; save it as such, or save a number for each")
+    static let manyWords = ArrayProblem(
+        "it holds too many different words to be classes (at most \(WordCoder.mostWords), and half as many as rows); "
+            + "save numbers without units or signs of per cent, or leave it out")
+    static let objects = ArrayProblem(
+        "it holds Python's objects, such as texts or lists of different lengths; save texts with astype(str), and fill "
+            + "lists up to one length")
     static let lists = ArrayProblem(
         "it holds lists of different lengths; fill them up to one length, for example with 0")
     static let complex = ArrayProblem(
@@ -14,7 +22,7 @@ struct ArrayProblem: Error, Equatable {
     static let noColumn = ArrayProblem("it has no such column")
 
     static func table(columns: [String]) -> ArrayProblem {
-        ArrayProblem("it is a table; name one of its columns behind it: /" + columns.joined(separator: ", /"))
+        ArrayProblem("it is a table; name its columns behind it: " + columns.map { "/" + $0 }.listed())
     }
 
     /// An attribute that changes all numbers should be a number itself.

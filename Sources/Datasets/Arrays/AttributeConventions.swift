@@ -1,3 +1,4 @@
+import DMDFiles
 import Glibc
 
 /// The type of the numbers in a file, as far as the meaning of their attributes depends on it.
@@ -94,10 +95,17 @@ struct AttributeConventions: Sendable {
     /// True if all numbers mean what they are.
     var areAbsent: Bool { !hasOtherSign && scale == 1 && offset == 0 && missing.isEmpty && valid == Self.all }
 
+    /// The type that holds what the numbers mean.
+    var kind: NumberKind {
+        guard scale == 1, offset == 0 else { return .float64 }
+        let letter = type.kind == .float ? "f" : (type.kind == .signed) != hasOtherSign ? "i" : "u"
+        return NumberKind(rawValue: "\(letter)\(type.byteCount)") ?? .float64
+    }
+
     /// What a stored number means; NaN if it is missing.
-    func meaning(_ stored: Double) -> Float {
+    func meaning(_ stored: Double) -> Double {
         let number = hasOtherSign ? Self.withOtherSign(stored, type) : stored
-        return valid.contains(number) && !missing.contains(number) ? Float(number * scale + offset) : .nan
+        return valid.contains(number) && !missing.contains(number) ? number * scale + offset : .nan
     }
 
     private static func withOtherSign(_ number: Double, _ type: StoredNumberType) -> Double {

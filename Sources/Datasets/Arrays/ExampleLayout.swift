@@ -1,3 +1,4 @@
+import DMDFiles
 import Synchronization
 
 /// Which numbers of the data's files make an example.
@@ -25,7 +26,11 @@ struct ArraySeries {
     /// True if all files have as many numbers.
     let areEqual: Bool
     /// The content if each file has a single number.
-    let singleNumbers: [Float]?
+    let singleNumbers: [Double]?
+    /// The type that holds the numbers of all files.
+    let kind: NumberKind
+    /// The words of all files, if it is a column of words.
+    let words: [String]?
     /// Says that two files name different units; nil if none do.
     let noteOnUnits: String?
 
@@ -36,12 +41,24 @@ struct ArraySeries {
         (self.files, self.array, self.countsLast) = (files, array, countsLast)
         first = try Self.open(files[0], array, countsLast)
         var (counts, numbers) = ([first.count], try Self.singleNumber(first).map { [$0] })
-        var noteOnUnits: String?
+        var (noteOnUnits, kind, words) = (nil as String?, first.kind, first.words.map(Set.init))
         for file in files.dropFirst() {
             let next = try Self.open(file, array, countsLast)
             guard next.sizes.dropFirst() == first.sizes.dropFirst(), next.isSingleNumber == first.isSingleNumber else {
                 throw .badArray(name: next.name, problem: "its examples have other sizes than those of \(first.name)")
             }
+            guard (next.words == nil) == (words == nil) else {
+                throw .unusable(
+                    source: next.name,
+                    problem:
+                        "it holds \(words == nil ? "words" : "numbers"), but \(first.name) does not; correct one of them"
+                )
+            }
+            words?.formUnion(next.words ?? [])
+            if words?.count ?? 0 > WordCoder.mostWords {
+                throw .badArray(name: next.name, problem: ArrayProblem.manyWords.text)
+            }
+            if next.kind != kind { kind = .float64 }
             if noteOnUnits == nil, let unit = first.unit, let other = next.unit, other != unit {
                 noteOnUnits = "the unit is \(unit) in \(first.name), but \(other) in \(next.name); convert one of them"
             }
@@ -49,6 +66,7 @@ struct ArraySeries {
             if let number = try Self.singleNumber(next) { numbers?.append(number) }
         }
         (self.counts, singleNumbers, self.noteOnUnits) = (counts, numbers, noteOnUnits)
+        (self.kind, self.words) = (kind, words?.sorted())
         areEqual = counts.allSatisfy { $0 == counts[0] }
     }
 
@@ -64,7 +82,7 @@ struct ArraySeries {
     /// Opens the array of one of the files.
     func open(_ file: Int) throws(DatasetError) -> any NumberArray { try Self.open(files[file], array, countsLast) }
 
-    private static func singleNumber(_ array: any NumberArray) throws(DatasetError) -> Float? {
+    private static func singleNumber(_ array: any NumberArray) throws(DatasetError) -> Double? {
         array.isSingleNumber ? try array.examples(0..<1)[0] : nil
     }
 
@@ -74,7 +92,7 @@ struct ArraySeries {
         let isOneEach = layout == .files && files.count == others.count
         if let singleNumbers {
             return SingleNumbers(
-                numbers: singleNumbers, counts: isOneEach || others.count != files.count ? counts : others,
+                numbers: singleNumbers, kind: kind, counts: isOneEach || others.count != files.count ? counts : others,
                 names: files.map { ArrayFile.name(of: array, in: $0) })
         }
         return files.count == 1 && !isOneEach ? first : JoinedArray(self, areExamples: isOneEach)
@@ -126,6 +144,8 @@ final class JoinedArray: NumberArray {
     private let open: Mutex<(file: Int, array: any NumberArray)>
 
     var name: String { ArrayFile.name(of: series.array, in: series.files[0]) }
+    var kind: NumberKind { series.kind }
+    var words: [String]? { series.words }
 
     init(_ series: ArraySeries, areExamples: Bool) {
         (self.series, self.areExamples) = (series, areExamples)
@@ -134,8 +154,8 @@ final class JoinedArray: NumberArray {
         open = Mutex((0, series.first))
     }
 
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Float] {
-        var values: [Float] = []
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
+        var values: [Double] = []
         values.reserveCapacity(range.count * width)
         var example = range.lowerBound
         while example < range.upperBound {
@@ -144,7 +164,11 @@ final class JoinedArray: NumberArray {
             values += try open.withLock { open throws(DatasetError) in
                 if open.file != file { open = (file, try series.open(file)) }
                 let part = open.array
-                return try part.examples(areExamples ? 0..<part.count : example - starts[file]..<end - starts[file])
+                let numbers = try part.examples(
+                    areExamples ? 0..<part.count : example - starts[file]..<end - starts[file])
+                guard let own = part.words, let words else { return numbers }
+                let places = own.map { Double(words.firstIndex(of: $0) ?? 0) }
+                return numbers.map { places[Int($0)] }
             }
             example = end
         }
@@ -154,7 +178,7 @@ final class JoinedArray: NumberArray {
     func place(of example: Int) -> String {
         let file = file(of: example)
         let name = ArrayFile.name(of: series.array, in: series.files[file])
-        return areExamples ? name : "\(name), example \(example - starts[file]) (counted from 0)"
+        return areExamples ? name : (try? series.open(file))?.place(of: example - starts[file]) ?? name
     }
 
     /// The number of the file that has an example.
@@ -172,17 +196,18 @@ final class JoinedArray: NumberArray {
 struct SingleNumbers: NumberArray {
     let name: String
     let sizes: [Int]
-    private let numbers: [Float], names: [String]
+    let kind: NumberKind
+    private let numbers: [Double], names: [String]
     /// The number of the file that each example is in.
     private let files: [Int]
 
     /// `counts` are those of the files' examples.
-    init(numbers: [Float], counts: [Int], names: [String]) {
-        (self.numbers, self.names, name) = (numbers, names, names[0])
+    init(numbers: [Double], kind: NumberKind, counts: [Int], names: [String]) {
+        (self.numbers, self.kind, self.names, name) = (numbers, kind, names, names[0])
         files = counts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
         sizes = [files.count]
     }
 
-    func examples(_ range: Range<Int>) -> [Float] { files[range].map { numbers[$0] } }
+    func examples(_ range: Range<Int>) -> [Double] { files[range].map { numbers[$0] } }
     func place(of example: Int) -> String { names[files[example]] }
 }

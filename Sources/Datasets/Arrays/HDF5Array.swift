@@ -1,5 +1,5 @@
 import CDMDHDF5
-import DMDFiles
+package import DMDFiles
 import Foundation
 import Glibc
 import Synchronization
@@ -26,7 +26,7 @@ package final class HDF5Array: NumberArray {
 
     /// Calls the library. It prints nothing, and keeps no errors: if it did, another thread could not end the program
     /// without noise.
-    private static func withLibrary<Result: Sendable, Failure: Error>(
+    static func withLibrary<Result: Sendable, Failure: Error>(
         _ body: () throws(Failure) -> Result
     ) throws(Failure) -> Result {
         try lock.withLock { _ throws(Failure) in
@@ -59,32 +59,50 @@ package final class HDF5Array: NumberArray {
         }
     }
 
-    package func examples(_ range: Range<Int>) throws(DatasetError) -> [Float] {
-        let read: [Float]? = Self.withLibrary {
-            if type.areBits {
-                switch type.numbers.byteCount {
-                case 1: stored(range, 0 as UInt8)?.map { conventions.meaning(Double($0)) }
-                case 2: stored(range, 0 as UInt16)?.map { conventions.meaning(Double($0)) }
-                case 4: stored(range, 0 as UInt32)?.map { conventions.meaning(Double($0)) }
-                default: stored(range, 0 as UInt64)?.map { conventions.meaning(Double($0)) }
-                }
-            } else if conventions.areAbsent {
-                stored(range, 0 as Float)
-            } else {
-                stored(range, 0 as Double)?.map(conventions.meaning)
+    package var kind: NumberKind { conventions.kind }
+
+    /// True if it holds texts. ``texts(_:)`` reads them.
+    var holdsTexts: Bool { if case .text = type.element { true } else { false } }
+
+    package func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
+        precondition(!holdsTexts, "HDF5Array: numbers of \(name)")
+        let read: [Double]? = Self.withLibrary {
+            switch type.element == .bits ? type.numbers.byteCount : 0 {
+            case 0: stored(range, Double.self)
+            case 1: stored(range, UInt8.self)?.map(Double.init)
+            case 2: stored(range, UInt16.self)?.map(Double.init)
+            case 4: stored(range, UInt32.self)?.map(Double.init)
+            default: stored(range, UInt64.self)?.map(Double.init)
             }
         }
-        guard let read else {
-            throw .readFailed(
-                path: name, reason: "HDF5 cannot read the examples \(range.lowerBound) to \(range.upperBound)")
+        guard let read else { throw failure(range) }
+        return conventions.areAbsent ? read : read.map(conventions.meaning)
+    }
+
+    /// The texts of neighbouring examples.
+    func texts(_ range: Range<Int>) throws(DatasetError) -> [String] {
+        guard case .text(let byteCount) = type.element else { preconditionFailure("HDF5Array: texts of \(name)") }
+        let read: [String]? = Self.withLibrary {
+            guard let byteCount else {
+                return stored(range, UnsafeMutablePointer<CChar>?.self)?.map { pointer in
+                    defer { H5free_memory(pointer) }
+                    return pointer.map { String(cString: $0) } ?? ""
+                }
+            }
+            return stored(range, UInt8.self, each: byteCount).map { WordCoder.texts($0, each: byteCount) }
         }
+        guard let read else { throw failure(range) }
         return read
     }
 
+    private func failure(_ range: Range<Int>) -> DatasetError {
+        .readFailed(path: name, reason: "HDF5 cannot read the examples \(range.lowerBound) to \(range.upperBound)")
+    }
+
     /// Reads neighbouring examples in the type of ``HDF5NumberType/memory``; nil if that fails.
-    private func stored<Number>(_ range: Range<Int>, _ zero: Number) -> [Number]? {
+    private func stored<Number>(_ range: Range<Int>, _: Number.Type, each: Int = 1) -> [Number]? {
         var isRead = false
-        let count = range.count * width
+        let count = range.count * width * each
         let values = [Number](unsafeUninitializedCapacity: count) { buffer, initialized in
             let (part, memory) = Self.select(
                 range, of: dimensions, counting: sizes[0] == dimensions.first ? 0 : dimensions.count - 1, in: array)
@@ -101,7 +119,7 @@ package final class HDF5Array: NumberArray {
     }
 
     /// Opens a file for reading, and returns its number in the library.
-    private static func openFile(_ path: String) throws(DatasetError) -> hid_t {
+    static func openFile(_ path: String) throws(DatasetError) -> hid_t {
         let file = shim_h5_open_to_read(path, 1)
         if file >= 0 { return file }
         // HDF5 locks the files that it reads. Some file systems of clusters have no locks, and reading needs none.
@@ -139,7 +157,7 @@ package final class HDF5Array: NumberArray {
         let parts = wanted.split(separator: "/", omittingEmptySubsequences: false)
         var (end, column) = (parts.count, "")
         while array < 0 && end > 0 {
-            array = H5Dopen2(file, parts[..<end].joined(separator: "/"), shim_h5_default())
+            array = shim_h5_open_array(file, parts[..<end].joined(separator: "/"))
             column = parts[end...].joined(separator: "/")
             end -= 1
         }
@@ -148,7 +166,7 @@ package final class HDF5Array: NumberArray {
             if let closed = contents.closed.first(where: { $0.name == wanted }) {
                 throw .badArray(name: "\(path), \(wanted)", problem: closed.problem)
             }
-            throw .noArray(path: path, wanted: wanted, found: contents.arrays.joined(separator: ", "))
+            throw .noArray(path: path, wanted: wanted, found: contents.found.arrays.joined(separator: ", "))
         }
         let (space, stored) = (H5Dget_space(array), H5Dget_type(array))
         defer {
@@ -168,8 +186,6 @@ package final class HDF5Array: NumberArray {
         do throws(ArrayProblem) {
             if dimensions.contains(0) || attributes.value("MATLAB_empty") == .numbers([1]) { throw .empty }
             if attributes.value("MATLAB_class") == .text("char") { throw .words }
-            let plain = try HDF5NumberType(stored, column: column, areDoubles: false)
-            H5Tclose(plain.memory)
             if shim_h5_can_decompress(array) == 0 {
                 throw ArrayProblem(
                     "it is compressed in a way that HDF5 does not know by itself; save it with gzip compression")
@@ -178,9 +194,14 @@ package final class HDF5Array: NumberArray {
                 throw ArrayProblem(
                     "its numbers are in the file \(source), which is not there; copy it into the same folder")
             }
-            conventions = try AttributeConventions(
-                plain.numbers, isNetCDF: attributes.areOfNetCDF(in: file), attribute: attributes.value)
-            type = try HDF5NumberType(stored, column: column, areDoubles: !conventions.areAbsent)
+            type = try HDF5NumberType(stored, column: column)
+            do throws(ArrayProblem) {
+                conventions = try AttributeConventions(
+                    type.numbers, isNetCDF: attributes.areOfNetCDF(in: file), attribute: attributes.value)
+            } catch {
+                H5Tclose(type.memory)
+                throw error
+            }
         } catch {
             throw .badArray(name: "\(path), \(wanted)", problem: error.text)
         }
@@ -206,7 +227,7 @@ package final class HDF5Array: NumberArray {
     }
 
     /// Selects neighbouring examples in a file, which one of the dimensions counts. Returns the selection, and the shape of the memory for them.
-    fileprivate static func select(
+    static func select(
         _ range: Range<Int>, of sizes: [Int], counting dimension: Int = 0, in array: hid_t
     ) -> (part: hid_t, memory: hid_t) {
         let space = H5Dget_space(array)
@@ -220,7 +241,7 @@ package final class HDF5Array: NumberArray {
 
     /// The names of the arrays in a group, and of what cannot be opened.
     private struct Contents: Sendable {
-        var arrays: [String] = []
+        var found = ArrayFile.Contents()
         var closed: [(name: String, problem: String)] = []
     }
 
@@ -248,10 +269,16 @@ package final class HDF5Array: NumberArray {
                 let type = H5Dget_type(object)
                 let columns = HDF5NumberType.tableColumns(type)
                 H5Tclose(type)
-                contents.arrays += columns.isEmpty ? [prefix + name] : columns.map { prefix + name + "/" + $0 }
+                contents.found.add(prefix + name, columns: columns)
             case H5I_GROUP:
+                if case .text(let type) = HDF5Attributes(object: object).value("pandas_type"), type.hasPrefix("frame") {
+                    contents.found.frames.append(prefix + name)
+                    break
+                }
                 let inner = Self.contents(below: object, prefix: prefix + name + "/", depth: depth - 1)
-                contents.arrays += inner.arrays
+                contents.found.arrays += inner.found.arrays
+                contents.found.tables += inner.found.tables
+                contents.found.frames += inner.found.frames
                 contents.closed += inner.closed
             default: break
             }
@@ -277,52 +304,24 @@ extension HDF5Array {
             let file = try openFile(path)
             defer { H5Fclose(file) }
             let contents = contents(below: file, prefix: "")
-            return ArrayFile.Contents(
-                arrays: contents.arrays, closed: contents.closed.map { "\($0.name): \($0.problem)" })
+            var found = contents.found
+            found.closed = contents.closed.map { "\($0.name): \($0.problem)" }
+            return found
         }
     }
 
-    /// Writes arrays of float32 to a new HDF5 file, compressed. `rows` returns the numbers of some neighbouring
-    /// examples.
-    ///
-    /// Throws: `unwritable` if the file cannot be written.
-    package static func write(
-        to path: String, _ arrays: [(name: String, sizes: [Int], rows: (Range<Int>) -> [Float])]
-    ) throws(DatasetError) {
-        let isWritten = withLibrary {
-            let file = shim_h5_create_file(path)
-            guard file >= 0 else { return false }
-            let areWritten = arrays.allSatisfy { write($0.name, $0.sizes, $0.rows, to: file) }
-            return H5Fclose(file) >= 0 && areWritten
+    /// The bytes of a text that is an attribute of a group or an array; nil if there is none.
+    static func attribute(_ name: String, of object: String, in path: String) throws(DatasetError) -> [UInt8]? {
+        try withLibrary { () throws(DatasetError) in
+            let file = try openFile(path)
+            defer { H5Fclose(file) }
+            let opened = H5Oopen(file, object, shim_h5_default())
+            guard opened >= 0 else { return nil }
+            defer { H5Oclose(opened) }
+            // An attribute has at most 64 KiB.
+            var text = [CChar](repeating: 0, count: 1 << 16)
+            guard shim_h5_read_text(opened, name, &text, text.count) != 0 else { return nil }
+            return text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
         }
-        guard isWritten else { throw .unwritable(path: path) }
-    }
-
-    private static func write(_ name: String, _ sizes: [Int], _ rows: (Range<Int>) -> [Float], to file: hid_t) -> Bool {
-        let dimensions = sizes.map { hsize_t($0) }
-        // About a megabyte for each piece that is compressed.
-        let piece = min(sizes[0], max(1, (1 << 18) / max(1, sizes.dropFirst().reduce(1, *))))
-        let settings = shim_h5_dataset_settings()
-        H5Pset_chunk(settings, Int32(sizes.count), [hsize_t(piece)] + dimensions.dropFirst())
-        H5Pset_deflate(settings, 4)
-        // The same numbers make the same file, whenever they are written.
-        H5Pset_obj_track_times(settings, false)
-        let space = H5Screate_simple(Int32(sizes.count), dimensions, nil)
-        let linkSettings = shim_h5_link_settings()
-        H5Pset_create_intermediate_group(linkSettings, 1)
-        let array = H5Dcreate2(file, name, shim_h5_float32(), space, linkSettings, settings, shim_h5_default())
-        H5Sclose(space)
-        H5Pclose(linkSettings)
-        H5Pclose(settings)
-        guard array >= 0 else { return false }
-        var isWritten = true
-        for start in stride(from: 0, to: sizes[0], by: piece) where isWritten {
-            let range = start..<min(sizes[0], start + piece)
-            let (part, memory) = select(range, of: sizes, in: array)
-            isWritten = H5Dwrite(array, shim_h5_float32(), memory, part, shim_h5_default(), rows(range)) >= 0
-            H5Sclose(memory)
-            H5Sclose(part)
-        }
-        return H5Dclose(array) >= 0 && isWritten
     }
 }

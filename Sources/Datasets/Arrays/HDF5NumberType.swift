@@ -9,40 +9,47 @@ struct HDF5NumberType: Sendable {
     /// The sizes of an element that is an array.
     let sizes: [Int]
     let numbers: StoredNumberType
-    /// True if the library returns the stored bits, because it does not convert them to numbers.
-    let areBits: Bool
+    let element: Element
+
+    /// What the library returns for each number.
+    enum Element: Sendable, Equatable {
+        case double
+        /// The stored bits, which it does not convert to numbers.
+        case bits
+        /// A text of so many bytes, or a pointer to one of any length.
+        case text(byteCount: Int?)
+    }
 
     /// Finds out about the column with the path `column`, such as `position/x`, or about the elements themselves if it is empty.
-    /// `areDoubles` chooses the type of the returned numbers.
     ///
-    /// Throws: if there are no numbers. The error says what there is, and what to do.
-    init(_ type: hid_t, column: String, areDoubles: Bool) throws(ArrayProblem) {
+    /// Throws: if there are neither numbers nor texts. The error says what there is, and what to do.
+    init(_ type: hid_t, column: String) throws(ArrayProblem) {
         let kind = H5Tget_class(type)
         let byteCount = H5Tget_size(type)
         switch kind {
         case H5T_INTEGER, H5T_ENUM, H5T_FLOAT:
             guard column.isEmpty else { throw .noColumn }
             self.init(
-                memory: H5Tcopy(areDoubles ? shim_h5_float64() : shim_h5_float32()), sizes: [],
+                memory: H5Tcopy(shim_h5_float64()), sizes: [],
                 numbers: StoredNumberType(
                     kind: kind == H5T_FLOAT ? .float : Self.isSigned(type) ? .signed : .unsigned, byteCount: byteCount),
-                areBits: false)
+                element: .double)
         // PyTables stores true and false as bits.
         case H5T_BITFIELD where shim_h5_bits(byteCount) >= 0:
             guard column.isEmpty else { throw .noColumn }
             self.init(
                 memory: H5Tcopy(shim_h5_bits(byteCount)), sizes: [],
-                numbers: StoredNumberType(kind: .unsigned, byteCount: byteCount), areBits: true)
+                numbers: StoredNumberType(kind: .unsigned, byteCount: byteCount), element: .bits)
         case H5T_ARRAY:
             let element = H5Tget_super(type)
             defer { H5Tclose(element) }
-            let inner = try Self(element, column: column, areDoubles: areDoubles)
+            let inner = try Self(element, column: column)
             defer { H5Tclose(inner.memory) }
             var dimensions = [hsize_t](repeating: 0, count: Int(max(0, H5Tget_array_ndims(type))))
             H5Tget_array_dims2(type, &dimensions)
             self.init(
                 memory: H5Tarray_create2(inner.memory, UInt32(dimensions.count), dimensions),
-                sizes: dimensions.map(Int.init) + inner.sizes, numbers: inner.numbers, areBits: inner.areBits)
+                sizes: dimensions.map(Int.init) + inner.sizes, numbers: inner.numbers, element: inner.element)
         case H5T_COMPOUND:
             let names = Self.columns(type)
             guard let name = names.first(where: { column == $0 || column.hasPrefix($0 + "/") }) else {
@@ -50,12 +57,17 @@ struct HDF5NumberType: Sendable {
             }
             let member = H5Tget_member_type(type, UInt32(names.firstIndex(of: name) ?? 0))
             defer { H5Tclose(member) }
-            let inner = try Self(member, column: String(column.dropFirst(name.count + 1)), areDoubles: areDoubles)
+            let inner = try Self(member, column: String(column.dropFirst(name.count + 1)))
             defer { H5Tclose(inner.memory) }
             let memory = H5Tcreate(H5T_COMPOUND, H5Tget_size(inner.memory))
             H5Tinsert(memory, name, 0, inner.memory)
-            self.init(memory: memory, sizes: inner.sizes, numbers: inner.numbers, areBits: inner.areBits)
-        case H5T_STRING: throw .words
+            self.init(memory: memory, sizes: inner.sizes, numbers: inner.numbers, element: inner.element)
+        case H5T_STRING:
+            guard column.isEmpty else { throw .noColumn }
+            self.init(
+                memory: H5Tget_native_type(type, H5T_DIR_DEFAULT), sizes: [],
+                numbers: StoredNumberType(kind: .unsigned, byteCount: 1),
+                element: .text(byteCount: H5Tis_variable_str(type) > 0 ? nil : byteCount))
         case H5T_VLEN: throw .lists
         case H5T_REFERENCE:
             throw ArrayProblem(
@@ -65,8 +77,8 @@ struct HDF5NumberType: Sendable {
         }
     }
 
-    private init(memory: hid_t, sizes: [Int], numbers: StoredNumberType, areBits: Bool) {
-        (self.memory, self.sizes, self.numbers, self.areBits) = (memory, sizes, numbers, areBits)
+    private init(memory: hid_t, sizes: [Int], numbers: StoredNumberType, element: Element) {
+        (self.memory, self.sizes, self.numbers, self.element) = (memory, sizes, numbers, element)
     }
 
     private static func isSigned(_ type: hid_t) -> Bool {
@@ -80,7 +92,13 @@ struct HDF5NumberType: Sendable {
     static func tableColumns(_ type: hid_t) -> [String] {
         guard H5Tget_class(type) == H5T_COMPOUND else { return [] }
         let names = columns(type)
-        return isComplex(names) ? [] : names
+        if isComplex(names) { return [] }
+        return names.enumerated().flatMap { index, name in
+            let member = H5Tget_member_type(type, UInt32(index))
+            defer { H5Tclose(member) }
+            let inner = tableColumns(member)
+            return inner.isEmpty ? [name] : inner.map { name + "/" + $0 }
+        }
     }
 
     private static func columns(_ type: hid_t) -> [String] {

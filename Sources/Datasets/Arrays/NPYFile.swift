@@ -1,16 +1,30 @@
-/// An array that NumPy has saved with `numpy.save`, or that lies in an npz file.
+import DMDFiles
+
+/// An array that NumPy has saved with `numpy.save`, or that lies in an npz file. A structured array is a table.
 ///
 /// The file begins with `\x93NUMPY`, a version, and the length of a header in the syntax of Python: the type, the order
-/// and the sizes of the array. The numbers follow.
-struct NPYFile: NumberArray {
-    let name: String
-    let sizes: [Int]
-    let isSingleNumber: Bool
-    private let content: any ByteSource
-    private let firstByte: Int
-    private let type: NumberType
+/// and the sizes of the array. The elements follow.
+struct NPYFile: Sendable {
+    static let signature: [UInt8] = [0x93] + Array("NUMPY".utf8)
+
+    fileprivate let name: String
+    fileprivate let content: any ByteSource
+    fileprivate let firstByte: Int
+    fileprivate let dimensions: [Int]
     /// True if the first dimension runs fastest, as in Fortran and in many tables of pandas.
-    private let isInFortranOrder: Bool
+    fileprivate let isInFortranOrder: Bool
+    /// The parts of an element: one without a name, or the columns of a table.
+    private var members: [Member] = []
+    fileprivate var elementByteCount = 0
+
+    fileprivate struct Member {
+        let name: String
+        /// NumPy's name, such as `<f4`.
+        let type: String
+        let sizes: [Int]
+        /// Where it lies in an element.
+        let bytes: Range<Int>
+    }
 
     init(path: String) throws(DatasetError) { try self.init(OpenFile(path: path), name: path) }
 
@@ -18,29 +32,26 @@ struct NPYFile: NumberArray {
     init(_ content: any ByteSource, name: String) throws(DatasetError) {
         (self.content, self.name) = (content, name)
         let start = try content.bytes(0..<min(12, content.byteCount))
-        guard start.count == 12, Array(start[0..<6]) == [0x93] + Array("NUMPY".utf8) else {
-            throw .badArray(name: name, problem: "it is not an npy file")
-        }
-        // Version 1 has two bytes for the header's length, later ones have four.
+        let foreign = DatasetError.badArray(name: name, problem: "it is not an npy file")
+        guard start.count == 12, start.starts(with: Self.signature) else { throw foreign }
+        // Version 1 has two bytes for the header's length, later ones have four. Version 3 is UTF-8, the others Latin-1.
         let lengthCount = start[6] == 1 ? 2 : 4
         let length = start[8..<8 + lengthCount].reversed().reduce(0) { $0 << 8 | Int($1) }
         firstByte = 8 + lengthCount + length
         guard firstByte <= content.byteCount else { throw .truncatedFile(source: name, byteCount: content.byteCount) }
-        let header = String(decoding: try content.bytes(8 + lengthCount..<firstByte), as: UTF8.self)
-        let typeName = Self.text(after: "'descr': '", until: "'", in: header)
-        guard let type = typeName.flatMap(NumberType.init) else {
-            throw .badArray(name: name, problem: Self.problem(ofType: typeName).text)
+        let bytes = try content.bytes(8 + lengthCount..<firstByte)
+        let header = start[6] < 3 ? String(latin1: bytes) : String(decoding: bytes, as: UTF8.self)
+        guard let type = PythonLiteral(after: "'descr':", in: header),
+            let shape = PythonLiteral(after: "'shape':", in: header)
+        else { throw foreign }
+        dimensions = shape.integers
+        isInFortranOrder = header.contains("'fortran_order': True") && dimensions.count > 1
+        add(type, name: "", sizes: [])
+        if dimensions.contains(0) { throw .badArray(name: name, problem: ArrayProblem.empty.text) }
+        if members.contains(where: { $0.type.hasSuffix("O") }) {
+            throw .badArray(name: name, problem: ArrayProblem.objects.text)
         }
-        let dimensions = Self.text(after: "'shape': (", until: ")", in: header)?.split(separator: ",")
-            .compactMap { Int($0.filter(\.isNumber)) }
-        guard let dimensions, !dimensions.contains(0) else {
-            throw .badArray(name: name, problem: ArrayProblem.empty.text)
-        }
-        isSingleNumber = dimensions.isEmpty
-        let sizes = isSingleNumber ? [1] : dimensions
-        (self.sizes, self.type) = (sizes, type)
-        isInFortranOrder = header.contains("'fortran_order': True") && sizes.count > 1
-        guard content.byteCount - firstByte >= FileContent.byteCount(sizes, valueSize: type.byteCount) else {
+        guard content.byteCount - firstByte >= FileContent.byteCount(dimensions, valueSize: elementByteCount) else {
             throw .truncatedFile(source: name, byteCount: content.byteCount)
         }
         if isInFortranOrder && !content.isRandomAccess {
@@ -49,49 +60,175 @@ struct NPYFile: NumberArray {
         }
     }
 
-    /// What an array holds whose type is no number. `name` is nil if it has several types.
-    private static func problem(ofType name: String?) -> ArrayProblem {
-        switch name?.dropFirst().first {
-        case nil: ArrayProblem("it has several fields; save each with numpy.save")
-        case "c": .complex
-        case "U", "S": .words
-        case "O": .lists
-        case "M", "m":
-            ArrayProblem("it does not hold numbers, but dates; save numbers, such as days since the first one")
-        default: ArrayProblem("it does not hold numbers, but NumPy's type \(name ?? ""); save numbers")
+    /// A type is a name, or a list of fields: `(name, type)` or `(name, type, sizes)`. Padding has no name.
+    private mutating func add(_ type: PythonLiteral, name: String, sizes: [Int]) {
+        switch type {
+        case .word(let type):
+            let length = Int(type.dropFirst(2).prefix(while: \.isNumber)) ?? 0
+            let size = FileContent.byteCount(sizes + [length], valueSize: type.dropFirst().first == "U" ? 4 : 1)
+            let end = min(Int.max >> 2, elementByteCount + min(Int.max >> 2, size))
+            members.append(Member(name: name, type: type, sizes: sizes, bytes: elementByteCount..<end))
+            elementByteCount = end
+        case .list(let fields):
+            for case .list(let field) in fields where field.count > 1 {
+                // An array of structures is bytes without a meaning.
+                let (own, first) = (field[0].words.last ?? "", members.count)
+                let sizes = field.count > 2 ? field[2].integers : []
+                let start = elementByteCount
+                add(field[1], name: name.isEmpty ? own : name + "/" + own, sizes: sizes)
+                if case .list = field[1], !sizes.isEmpty {
+                    let size = elementByteCount - start
+                    (members, elementByteCount) = (Array(members[..<first]), start)
+                    add(.word("|V\(size)"), name: own, sizes: sizes)
+                }
+                if own.isEmpty { members.removeSubrange(first...) }
+            }
         }
     }
 
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Float] {
-        if isInFortranOrder { return try columns(range) }
-        return try numbers(range.lowerBound * width..<range.upperBound * width)
+    /// The names of a table's columns; none for a plain array.
+    var columns: [String] { members.map(\.name).filter { !$0.isEmpty } }
+
+    /// A column, or the whole of a plain array if `column` is empty.
+    func array(_ column: String) throws(DatasetError) -> any NumberArray {
+        guard let member = members.first(where: { $0.name == column }) else {
+            if column.isEmpty { throw .badArray(name: name, problem: ArrayProblem.table(columns: columns).text) }
+            guard columns.isEmpty else { throw .noArray(path: name, wanted: column, found: columns.listed(most: 40)) }
+            throw .badArray(
+                name: name,
+                problem: "an npy file has a single array without a name, but the configuration asks for `\(column)`; "
+                    + "leave data.values out, and name other npy files in data.conditions")
+        }
+        let (name, sizes) = (ArrayFile.name(of: column, in: name), dimensions + member.sizes)
+        func refusal(_ problem: ArrayProblem) -> DatasetError { .badArray(name: name, problem: problem.text) }
+        if member.bytes.isEmpty { throw refusal(.empty) }
+        if let type = NumberType(member.type) {
+            return NPYArray(name: name, sizes: sizes.isEmpty ? [1] : sizes, file: self, member: member, type: type)
+        }
+        switch member.type.dropFirst().first {
+        case "U", "S":
+            return try WordArray(name: name, sizes: sizes) { range throws(DatasetError) in
+                let bytes = try bytes(of: member, range)
+                guard member.type.contains("U") else { return WordCoder.texts(bytes, each: member.bytes.count) }
+                let codes = NumberType(.uint32, isBigEndian: member.type.hasPrefix(">")).doubles(bytes)
+                return stride(from: 0, to: codes.count, by: member.bytes.count / 4).map { start in
+                    let letters = codes[start..<start + member.bytes.count / 4].prefix { $0 != 0 }
+                    return String(decoding: letters.map { UInt32($0) }, as: UTF32.self)
+                }
+            }
+        case "c": throw refusal(.complex)
+        case "M", "m":
+            throw refusal(
+                ArrayProblem("it does not hold numbers, but dates; save numbers, such as days since the first one"))
+        default:
+            throw refusal(ArrayProblem("it does not hold numbers, but NumPy's type \(member.type); save numbers"))
+        }
     }
 
-    /// The numbers at these places in the file.
-    private func numbers(_ places: Range<Int>) throws(DatasetError) -> [Float] {
-        let size = type.byteCount
-        return type.numbers(
-            try content.bytes(firstByte + places.lowerBound * size..<firstByte + places.upperBound * size))
+    /// A member's bytes in the elements at these places of the file.
+    fileprivate func bytes(of member: Member, _ places: Range<Int>) throws(DatasetError) -> [UInt8] {
+        let size = elementByteCount
+        var own: [UInt8] = []
+        for part in member.bytes.count == size ? [places] : places.batches(ofRowsOf: size) {
+            let bytes = try content.bytes(firstByte + part.lowerBound * size..<firstByte + part.upperBound * size)
+            if member.bytes.count == size { return bytes }
+            for start in stride(from: member.bytes.lowerBound, to: bytes.count, by: size) {
+                own += bytes[start..<start + member.bytes.count]
+            }
+        }
+        return own
     }
+}
 
-    /// The same as ``examples(_:)`` if the file has all first numbers of the examples, then all second ones, and so on.
-    private func columns(_ range: Range<Int>) throws(DatasetError) -> [Float] {
-        var values = [Float](repeating: 0, count: range.count * width)
-        for place in 0..<width {
-            // The place of a number in an example, with the last dimension fastest, becomes that with the first
-            // fastest.
+/// The numbers of an npy file, or of one of its columns.
+private struct NPYArray: NumberArray {
+    let name: String
+    let sizes: [Int]
+    let file: NPYFile
+    let member: NPYFile.Member
+    let type: NumberType
+
+    var kind: NumberKind { type.kind }
+    var isSingleNumber: Bool { file.dimensions.isEmpty && member.sizes.isEmpty }
+    var firstDimension: FirstDimension { member.name.isEmpty ? .unknown : .counts }
+
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
+        if file.dimensions.isEmpty {
+            return Array(try numbers(0..<1)[range.lowerBound * width..<range.upperBound * width])
+        }
+        let elements = file.dimensions.dropFirst().reduce(1, *)
+        guard file.isInFortranOrder else {
+            return try numbers(range.lowerBound * elements..<range.upperBound * elements)
+        }
+        // The file has the first elements of all examples, then the second ones, and so on.
+        let (width, each) = (width, width / elements)
+        var values = [Double](repeating: 0, count: range.count * width)
+        for place in 0..<elements {
+            // The place of an element in an example, with the last dimension fastest, becomes that with the first fastest.
             var (rest, column) = (place, 0)
-            for (index, size) in sizes.enumerated().dropFirst().reversed() {
-                column += rest % size * sizes[1..<index].reduce(1, *)
+            for (index, size) in file.dimensions.enumerated().dropFirst().reversed() {
+                column += rest % size * file.dimensions[1..<index].reduce(1, *)
                 rest /= size
             }
             let numbers = try numbers(column * count + range.lowerBound..<column * count + range.upperBound)
-            for (example, number) in numbers.enumerated() { values[example * width + place] = number }
+            for (index, number) in numbers.enumerated() {
+                values[index / each * width + place * each + index % each] = number
+            }
         }
         return values
     }
 
-    private static func text(after start: String, until end: Character, in header: String) -> String? {
-        header.firstRange(of: start).map { String(header[$0.upperBound...].prefix { $0 != end }) }
+    private func numbers(_ places: Range<Int>) throws(DatasetError) -> [Double] {
+        type.doubles(try file.bytes(of: member, places))
     }
+}
+
+/// Texts, whole numbers, and lists or tuples of them, as Python's `repr` writes them.
+private indirect enum PythonLiteral {
+    case word(String)
+    case list([PythonLiteral])
+
+    /// The value behind a key of a dictionary; nil if there is none.
+    init?(after key: String, in text: String) {
+        guard let found = text.firstRange(of: key) else { return nil }
+        var rest = text[found.upperBound...].unicodeScalars
+        self.init(&rest, depth: 0)
+    }
+
+    private init?(_ rest: inout Substring.UnicodeScalarView, depth: Int) {
+        rest = rest.drop { $0 == " " || $0 == "," }
+        guard let first = rest.first, depth < 32, first != ")", first != "]" else { return nil }
+        if first == "(" || first == "[" {
+            rest.removeFirst()
+            var items: [PythonLiteral] = []
+            while let item = Self(&rest, depth: depth + 1) { items.append(item) }
+            rest = rest.dropFirst()
+            self = .list(items)
+        } else if first == "'" || first == "\"" {
+            rest.removeFirst()
+            var word = String.UnicodeScalarView()
+            while let next = rest.popFirst(), next != first {
+                word.append(next == "\\" ? rest.popFirst() ?? next : next)
+            }
+            self = .word(String(word))
+        } else {
+            let word = rest.prefix { !",)]".unicodeScalars.contains($0) }
+            rest = rest[word.endIndex...]
+            self = .word(String(word))
+        }
+    }
+
+    var words: [String] {
+        switch self {
+        case .word(let word): [word]
+        case .list(let items): items.flatMap(\.words)
+        }
+    }
+
+    var integers: [Int] { words.compactMap { Int($0.filter(\.isNumber)) } }
+}
+
+extension String {
+    /// Each byte is the letter of that number.
+    init(latin1 bytes: some Sequence<UInt8>) { self.init(UnicodeScalarView(bytes.map(Unicode.Scalar.init))) }
 }

@@ -31,12 +31,25 @@ struct NPZFile {
     }
 
     /// The names of the arrays. They are those that `numpy.load` shows.
-    var names: [String] { members.map { String($0.name.dropLast(4)) } }
+    private var names: [String] { members.map { String($0.name.dropLast(4)) } }
+
+    /// The arrays, and the columns of those that are tables, as `table/column`.
+    var contents: ArrayFile.Contents {
+        zip(members, names).reduce(into: ArrayFile.Contents()) { contents, member in
+            let columns = (try? open(member.0, name: member.1))?.columns ?? []
+            contents.add(member.1, columns: columns)
+        }
+    }
 
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
-        guard let member = members.first(where: { $0.name == name + ".npy" }) else {
+        let names = names
+        guard let place = names.firstIndex(of: name) ?? names.firstIndex(where: { name.hasPrefix($0 + "/") }) else {
             throw .noArray(path: file.path, wanted: name, found: names.joined(separator: ", "))
         }
+        return try open(members[place], name: names[place]).array(String(name.dropFirst(names[place].count + 1)))
+    }
+
+    private func open(_ member: ZipMember, name: String) throws(DatasetError) -> NPYFile {
         let content = StoredMember(file: file, place: try member.place(in: file))
         let arrayName = "\(file.path), \(name)"
         guard member.isCompressed else { return try NPYFile(content, name: arrayName) }

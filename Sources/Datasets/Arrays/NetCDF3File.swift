@@ -1,3 +1,5 @@
+import DMDFiles
+
 /// A file of NetCDF's first format, in all of its versions: `CDF` and the byte 1, 2 or 5.
 ///
 /// A header names dimensions, attributes and variables. Numbers are big-endian. The variables that grow, usually along the time,
@@ -118,7 +120,9 @@ private struct NetCDF3Array: NumberArray {
     /// The bytes between examples that lie in records; nil for others.
     let recordByteCount: Int?
 
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Float] {
+    var kind: NumberKind { conventions.kind }
+
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
         let size = width * type.byteCount
         var bytes: [UInt8] = []
         if let recordByteCount {
@@ -130,7 +134,7 @@ private struct NetCDF3Array: NumberArray {
         } else {
             bytes = try file.bytes(firstByte + range.lowerBound * size..<firstByte + range.upperBound * size)
         }
-        return conventions.areAbsent ? type.numbers(bytes) : type.doubles(bytes).map(conventions.meaning)
+        return conventions.areAbsent ? type.doubles(bytes) : type.doubles(bytes).map(conventions.meaning)
     }
 }
 
@@ -221,5 +225,5 @@ private struct Header {
 }
 
 extension NumberType {
-    fileprivate static func big(_ kind: Kind) -> NumberType { NumberType(kind, isBigEndian: true) }
+    fileprivate static func big(_ kind: NumberKind) -> NumberType { NumberType(kind, isBigEndian: true) }
 }

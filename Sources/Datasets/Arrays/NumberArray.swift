@@ -1,4 +1,4 @@
-import DMDFiles
+package import DMDFiles
 
 /// An array of numbers in a file. Its first dimension counts the examples, which are read on demand.
 package protocol NumberArray: Sendable {
@@ -6,6 +6,10 @@ package protocol NumberArray: Sendable {
     var name: String { get }
     /// The sizes of the dimensions, at least one.
     var sizes: [Int] { get }
+    /// The type that holds its numbers.
+    var kind: NumberKind { get }
+    /// The classes of a column of words, sorted; its numbers are their places. Nil for an array of numbers.
+    var words: [String]? { get }
     /// True if the array has no dimension, because it is a single number. Its `sizes` are then `[1]`.
     var isSingleNumber: Bool { get }
     /// True if the program that wrote the file shows the dimensions in the reverse order, as MATLAB does.
@@ -18,13 +22,14 @@ package protocol NumberArray: Sendable {
     /// Reads neighbouring examples, one after the other. The last dimension runs fastest.
     ///
     /// Throws: if the file cannot be read any more.
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Float]
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double]
 
     /// Says in which file and array an example is, and its number there.
     func place(of example: Int) -> String
 }
 
 extension NumberArray {
+    package var words: [String]? { nil }
     package var isSingleNumber: Bool { false }
     package var isReversed: Bool { false }
     package var firstDimension: FirstDimension { .unknown }
@@ -35,12 +40,23 @@ extension NumberArray {
     package var width: Int { sizes.dropFirst().reduce(1, *) }
 
     package func place(of example: Int) -> String { "\(name), example \(example) (counted from 0)" }
+
+    /// All examples, in runs that fit into memory.
+    package var batches: [Range<Int>] { (0..<count).batches(ofRowsOf: width) }
+}
+
+extension Range<Int> {
+    /// Cuts a range of rows, each of `width` numbers, into parts of about a million numbers.
+    package func batches(ofRowsOf width: Int) -> [Range<Int>] {
+        let rows = Swift.max(1, (1 << 20) / Swift.max(1, width))
+        return stride(from: lowerBound, to: upperBound, by: rows).map { $0..<Swift.min(upperBound, $0 + rows) }
+    }
 }
 
 /// The numbers of a whole array.
 package struct NumberRange: Sendable {
     /// The least and the greatest finite number; 0 if there is none.
-    package private(set) var bounds: ClosedRange<Float> = 0...0
+    package private(set) var bounds: ClosedRange<Double> = 0...0
     /// The examples with missing or infinite numbers.
     package private(set) var broken = Examples()
     /// The examples with numbers that are not above 0.
@@ -62,16 +78,15 @@ package struct NumberRange: Sendable {
 
     /// Reads the array from the beginning to the end.
     package init(_ array: any NumberArray) throws(DatasetError) {
-        var (least, greatest) = (Float.infinity, -Float.infinity)
-        let batch = max(1, (1 << 20) / array.width)
-        for start in stride(from: 0, to: array.count, by: batch) {
-            let numbers = try array.examples(start..<min(array.count, start + batch))
-            for (place, number) in numbers.enumerated() {
+        var (least, greatest) = (Double.infinity, -Double.infinity)
+        let width = array.width
+        for batch in array.batches {
+            for (place, number) in try array.examples(batch).enumerated() {
                 if !number.isFinite {
-                    broken.note(start + place / array.width)
+                    broken.note(batch.lowerBound + place / width)
                     continue
                 }
-                if number <= 0 { notPositive.note(start + place / array.width) }
+                if number <= 0 { notPositive.note(batch.lowerBound + place / width) }
                 least = min(least, number)
                 greatest = max(greatest, number)
             }

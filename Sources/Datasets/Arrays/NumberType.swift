@@ -1,39 +1,24 @@
-/// A type of stored numbers: their kind, their size, and the order of their bytes.
-struct NumberType: Sendable {
-    /// The names are those of NumPy.
-    enum Kind: String, Sendable {
-        case float16 = "f2", float32 = "f4", float64 = "f8", float80 = "f16"
-        case uint8 = "u1", int8 = "i1", bool = "b1"
-        case int16 = "i2", int32 = "i4", int64 = "i8", uint16 = "u2", uint32 = "u4", uint64 = "u8"
-    }
+import DMDFiles
 
-    private let kind: Kind
+/// A type of stored numbers: their kind, and the order of their bytes.
+struct NumberType: Sendable {
+    let kind: NumberKind
     private let isBigEndian: Bool
     let byteCount: Int
 
-    init(_ kind: Kind, isBigEndian: Bool) {
-        (self.kind, self.isBigEndian, byteCount) = (kind, isBigEndian, Int(kind.rawValue.dropFirst()) ?? 1)
+    init(_ kind: NumberKind, isBigEndian: Bool) {
+        (self.kind, self.isBigEndian, byteCount) = (kind, isBigEndian, kind.byteCount)
     }
 
     /// `name` is like `<f4`. Nil if these are no numbers.
     init?(_ name: String) {
-        guard let kind = Kind(rawValue: String(name.dropFirst())) else { return nil }
+        guard let kind = NumberKind(rawValue: String(name.dropFirst())) else { return nil }
         self.init(kind, isBigEndian: name.hasPrefix(">"))
     }
 
     /// What the meaning of attributes depends on.
     var stored: StoredNumberType {
-        let kind: StoredNumberType.Kind =
-            switch self.kind.rawValue.first {
-            case "f": .float
-            case "i": .signed
-            default: .unsigned
-            }
-        return StoredNumberType(kind: kind, byteCount: byteCount)
-    }
-
-    func numbers(_ stored: [UInt8]) -> [Float] {
-        kind == .float32 ? all(stored, Float.self) { $0 } : doubles(stored).map { Float($0) }
+        StoredNumberType(kind: kind.isFloat ? .float : kind.isSigned ? .signed : .unsigned, byteCount: byteCount)
     }
 
     func doubles(_ stored: [UInt8]) -> [Double] {

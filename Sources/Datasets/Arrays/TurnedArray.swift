@@ -1,3 +1,4 @@
+import DMDFiles
 import Synchronization
 
 /// An array whose last dimension counts the examples. It is read into memory as a whole.
@@ -8,9 +9,10 @@ final class TurnedArray: NumberArray {
     private let array: any NumberArray
     /// The place of each number of the first example in the file, and how far the next example is away.
     private let places: [Int]
-    private let numbers = Mutex<[Float]?>(nil)
+    private let numbers = Mutex<[Double]?>(nil)
 
     var name: String { array.name }
+    var kind: NumberKind { array.kind }
 
     init(_ array: any NumberArray) {
         self.array = array
@@ -25,7 +27,7 @@ final class TurnedArray: NumberArray {
         self.places = places
     }
 
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Float] {
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
         try numbers.withLock { (numbers) throws(DatasetError) in
             if numbers == nil { numbers = try array.examples(0..<array.count) }
             let all = numbers ?? []

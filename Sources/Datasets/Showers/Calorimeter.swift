@@ -49,6 +49,16 @@ package struct Calorimeter: Sendable, Equatable {
         layers: (0..<45).map { number in
             Layer(number: number, radii: [0, 4.65, 9.3, 13.95, 18.6, 23.25, 27.9, 32.55, 37.2, 41.85], angles: 16)
         })
+
+    /// The 45 x 50 x 18 cells of Geant4's example Par04, and of the CaloChallenge's third data set.
+    package static let par04 = Calorimeter(
+        layers: (0..<45).map { Layer(number: $0, radii: (0...18).map { 2.325 * Double($0) }, angles: 50) })
+
+    /// The detectors that a configuration can name without a file.
+    package static let builtIn = ["photons": photons, "electrons": electrons, "par04": par04]
+
+    /// The energy in MeV below which the CaloChallenge's evaluation empties a cell; nil for other detectors than its four.
+    package var challengeThreshold: Float? { [368: 1, 533: 1, 6480: 0.01515, 40500: 0.01515][cellCount] }
 }
 
 extension Calorimeter {

@@ -60,8 +60,10 @@ package struct ShowerObservables: Sendable {
             let own = cells[cells.startIndex + layer.cells.lowerBound..<cells.startIndex + layer.cells.upperBound]
             var (moments, hits) = (LayerMoments(), 0)
             moments.energy = own.reduce(0) { $0 + Double($1) }
-            for (cell, place) in zip(own, layer.places) where cell != 0 {
-                let share = Double(cell) / moments.energy
+            // Electronic noise makes cells negative, which are no weights.
+            let deposited = own.reduce(0) { $0 + Double(max(0, $1)) }
+            for (cell, place) in zip(own, layer.places) where cell > 0 {
+                let share = Double(cell) / deposited
                 moments.eta.add(place.eta, share: share)
                 moments.phi.add(place.phi, share: share)
                 moments.radius.add(place.radius, share: share)
@@ -81,16 +83,19 @@ package struct ShowerObservables: Sendable {
     /// What the challenge's classifier of features, its FPD and its KPD read.
     package func challengeFeatures(_ moments: [LayerMoments], incidentEnergy: Float) -> [Float] {
         let radial = moments.map { $0.radius.centre / 100 } + moments.map { $0.radius.width / 100 }
-        let first = [log10(Double(incidentEnergy))] + energiesAndLengths(moments) + [log10(Self.total(moments) + 1e-8)]
+        let first =
+            [log10(Double(incidentEnergy))] + energiesAndLengths(moments) + [Self.logarithm(Self.total(moments))]
         return (first + moments.map(\.sparsity) + radial).map { Float($0) }
     }
+
+    private static func logarithm(_ energy: Double) -> Double { log10(max(0, energy) + 1e-8) }
 
     private static func total(_ moments: [LayerMoments]) -> Double { moments.reduce(0) { $0 + $1.energy } }
 
     private func energiesAndLengths(_ moments: [LayerMoments]) -> [Double] {
         let divided = zip(moments, layers).filter(\.1.hasAngles).map(\.0)
         let lengths: [KeyPath<LayerMoments, Double>] = [\.eta.centre, \.phi.centre, \.eta.width, \.phi.width]
-        return moments.map { log10($0.energy + 1e-8) }
+        return moments.map { Self.logarithm($0.energy) }
             + lengths.flatMap { length in divided.map { $0[keyPath: length] / 100 } }
     }
 }

@@ -1,3 +1,4 @@
+import DMDFiles
 import Glibc
 
 /// Showers of photons or electrons, simulated by textbook formulas.
@@ -154,8 +155,9 @@ private struct ComputedArray: NumberArray {
     let name: String
     let sizes: [Int]
     let example: @Sendable (Int) -> [Float]
+    let kind = NumberKind.float32
 
-    func examples(_ range: Range<Int>) -> [Float] { range.flatMap(example) }
+    func examples(_ range: Range<Int>) -> [Double] { range.flatMap { example($0).map(Double.init) } }
 }
 
 /// The generator of Steele, Lea and Flood 2014. Each stream is a function of the seed and its number.

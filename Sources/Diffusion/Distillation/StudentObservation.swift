@@ -9,6 +9,32 @@ package struct ImageStatistics: Sendable, Equatable {
     /// The assumed statistics of latents. Autoencoders scale latents to about unit variance.
     package static let latents = ImageStatistics(brightness: 0, brightnessSquare: 0, contrast: 1)
 
+    /// Those of arrays in which each number has the mean 0 and this deviation between examples.
+    package static func arrays(deviation: Float) -> Self {
+        Self(brightness: 0, brightnessSquare: 0, contrast: deviation)
+    }
+
+    /// Statistics of a microbatch of such arrays. Their numbers can rise and fall together, or be a single one. So their contrast is
+    /// the deviation between examples, or from 0 if there is only one. The mean of a whole `batch` of fewer than 8 is shrunk to
+    /// the noise of 8.
+    package init(arrays: Tensor, batch: Int) {
+        let (samples, count) = (arrays.shape[0], arrays.shape.countPerSample)
+        var (sums, squares) = ([Double](repeating: 0, count: count), 0.0)
+        for n in 0..<samples {
+            for place in 0..<count {
+                let number = Double(arrays.pointer[n * count + place])
+                sums[place] += number
+                squares += number * number
+            }
+        }
+        let scatter =
+            samples == 1 ? squares : (squares - sums.reduce(0) { $0 + $1 * $1 } / Double(samples)) / Double(samples - 1)
+        let mean = sums.reduce(0, +) / Double(samples * count) * min(1, Double(batch) / 8).squareRoot()
+        self.init(
+            brightness: Float(mean), brightnessSquare: Float(mean * mean),
+            contrast: Float((abs(scatter) / Double(count)).squareRoot()))
+    }
+
     private init(brightness: Float, brightnessSquare: Float, contrast: Float) {
         (self.brightness, self.brightnessSquare, self.contrast) = (brightness, brightnessSquare, contrast)
     }

@@ -13,7 +13,7 @@ struct PartQuantiles: Sendable, Equatable, Codable {
     private let least: Float
     let knots: LogarithmicKnots
     /// `[groups, knots, Curve.count]`.
-    private let table: PackedFloats
+    private let table: Packed<Float>
 
     /// The function from z to the level.
     struct Curve {
@@ -67,7 +67,7 @@ struct PartQuantiles: Sendable, Equatable, Codable {
     init(groups: Int, wholes range: ClosedRange<Float>, least: Float, observe: (_ group: Int) -> Observations) {
         let knots = LogarithmicKnots(range)
         (self.least, self.knots) = (least, knots)
-        table = PackedFloats((0..<groups).flatMap { Self.curves(observe($0), knots).joined() })
+        table = Packed((0..<groups).flatMap { Self.curves(observe($0), knots).joined() })
     }
 
     private static func curves(_ observed: Observations, _ knots: LogarithmicKnots) -> [[Float]] {
@@ -202,15 +202,17 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
     }
 }
 
-/// Numbers that JSON has as the Base64 of their bytes, which is a third as long and quick to read.
-struct PackedFloats: Sendable, Equatable, Codable {
-    let numbers: [Float]
+/// Numbers, or structs of them without padding, that JSON has as the Base64 of their bytes. That is a third as long, quick to
+/// read, and exact.
+struct Packed<Number: BitwiseCopyable & Sendable & Equatable>: Sendable, Equatable, Codable {
+    let numbers: [Number]
 
-    init(_ numbers: [Float]) { self.numbers = numbers }
+    init(_ numbers: [Number]) { self.numbers = numbers }
 
     init(from decoder: any Decoder) throws {
+        let size = MemoryLayout<Number>.stride
         numbers = try decoder.singleValueContainer().decode(Data.self).withUnsafeBytes { bytes in
-            (0..<bytes.count / 4).map { bytes.loadUnaligned(fromByteOffset: 4 * $0, as: Float.self) }
+            (0..<bytes.count / size).map { bytes.loadUnaligned(fromByteOffset: size * $0, as: Number.self) }
         }
     }
 

@@ -1,3 +1,4 @@
+import DMDFiles
 import DMDTensors
 import Glibc
 
@@ -14,7 +15,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     private let least: Float
     private let total: PartQuantiles, layers: PartQuantiles, cells: PartQuantiles
     /// For each knot of `total`, Cholesky's factor of the covariance of the first numbers: `[knots, 1 + layers, 1 + layers]`.
-    private let factors: PackedFloats
+    private let factors: Packed<Float>
 
     /// The covariance is drawn towards the identity as much as by this many showers.
     private static let priorCount = 5.0
@@ -22,7 +23,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     /// Learns from showers, and the energies of their particles. Some cell must be above 0, and all energies.
     init(_ showers: [[Float]], energies: [Float], cellCounts: [Int], ringCounts: [Int], least: Float) {
         (self.cellCounts, self.ringCounts, self.least) = (cellCounts, ringCounts, least)
-        let ranges = Self.ranges(cellCounts)
+        let ranges = cellCounts.consecutiveRanges
         let sums = showers.map { shower in ranges.map { shower[$0].reduce(0, +) } }
         let totals = sums.map { $0.reduce(0, +) }
         func range(_ wholes: some Sequence<Float>) -> ClosedRange<Float> {
@@ -63,14 +64,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
             let noise = Self.noise(count: 1 + sums.count, sums: sums, energy: energy)
             return Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
         }
-        factors = PackedFloats(Self.factors(rows, at: energies.map { total.knots.place(max($0, least)) }, total.knots))
-    }
-
-    private static func ranges(_ counts: [Int]) -> [Range<Int>] {
-        counts.reduce(into: []) { ranges, count in
-            let first = ranges.last?.upperBound ?? 0
-            ranges.append(first..<first + count)
-        }
+        factors = Packed(Self.factors(rows, at: energies.map { total.knots.place(max($0, least)) }, total.knots))
     }
 
     private static func factors(_ rows: [[Float]], at places: [(knot: Int, next: Float)], _ knots: LogarithmicKnots)
@@ -128,7 +122,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
 extension ShowerQuantiles {
     /// Empty parts get random numbers, always the same for a shower.
     func encoded(_ shower: [Float], energy: Float) -> [Float] {
-        let ranges = Self.ranges(cellCounts)
+        let ranges = cellCounts.consecutiveRanges
         let sums = ranges.map { shower[$0].reduce(0, +) }
         let noise = Self.noise(count: width, sums: sums, energy: energy)
         var numbers = Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
@@ -196,7 +190,7 @@ extension ShowerQuantiles {
             first[0] < curve.limit
             ? 0 : least * exp(curve.level(at: first[0]) * PartQuantiles.span(of: energy, least: least))
         let sums = divided(visible, first[1...], cellCounts.indices.map { layers.curve(ofGroup: $0, whole: visible) })
-        return Self.ranges(cellCounts).enumerated().flatMap { layer, range in
+        return cellCounts.consecutiveRanges.enumerated().flatMap { layer, range in
             divided(
                 sums[layer], numbers[order + range.lowerBound..<order + range.upperBound],
                 curves(ofLayer: layer, energy: sums[layer]))
@@ -241,7 +235,7 @@ extension ShowerQuantiles {
             visible, graph.part(first, 1..<order), layers, groups: Array(cellCounts.indices),
             counts: [cellCounts.count],
             &graph)
-        let groups = zip(Self.ranges(ringCounts), cellCounts).flatMap { rings, count in
+        let groups = zip(ringCounts.consecutiveRanges, cellCounts).flatMap { rings, count in
             (0..<count).map { rings.lowerBound + $0 % rings.count }
         }
         return divided(sums, graph.part(numbers, order..<width), cells, groups: groups, counts: cellCounts, &graph)

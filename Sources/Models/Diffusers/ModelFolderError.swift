@@ -23,6 +23,8 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
     case noScheduler(path: String)
     /// A file's content is not what its name promises.
     case damaged(path: String, reason: String)
+    /// A file of weights has a NaN or an infinity. `place` says which number it is.
+    case notFinite(path: String, place: String)
     /// A sound file has other tensors than the configuration of its network asks for.
     case mismatch(path: String, reason: String)
     /// A key asks for something that is not implemented. The value is JSON; nil if the key is absent.
@@ -31,6 +33,7 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
     /// One line: what failed, where, and what to do next.
     package var description: String {
         switch self {
+        case .notFinite(let path, let place): "\(CheckpointError.notFinite(path: path, place: place))"
         case .notModel(let path):
             "\(path) is not the folder of a model, as it has no model_index.json; correct the path"
         case .notInCache(let name, let revision, let cache):
@@ -87,6 +90,7 @@ extension ModelFolderError {
         switch error {
         case .damaged(let path, let reason): self = .damaged(path: path, reason: reason)
         case .mismatch(let path, let reason): self = .mismatch(path: path, reason: reason)
+        case .notFinite(let path, let place): self = .notFinite(path: path, place: place)
         case .notDownloaded(let path): self = .notDownloaded(path: path)
         case .system(_, let path, _): self = .missing(path: path)
         default: preconditionFailure("ModelFolderError: reading a file does not throw \(error)")

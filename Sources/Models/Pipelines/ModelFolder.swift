@@ -117,6 +117,23 @@ package struct ModelFolder: Sendable {
         }
     }
 
+    /// Reads all weights of the denoiser, which are otherwise read while it computes. Throws if one is not finite.
+    package func checkWeightsAreFinite() throws(ModelFolderError) {
+        try files.reading(pipeline.denoiserFolder) { files throws(CheckpointError) in
+            for file in files {
+                for (name, entry) in file.entries.sorted(by: { $0.key < $1.key }) {
+                    let value = Tensor(uninitialized: Shape(entry.shape.reduce(1, *)))
+                    // Tables of positions are no weights, and no floats.
+                    guard
+                        (try? file.read(TensorDestination(name: name, shape: entry.shape, elements: value.buffer)))
+                            != nil
+                    else { continue }
+                    try value.checkIsFinite(name, in: file.path)
+                }
+            }
+        }
+    }
+
     /// Latents that the denoiser draws in `steps` steps, as the scheduler says; a student adds new noise after
     /// each. Then `progress` is called.
     ///

@@ -1,13 +1,15 @@
+import DMDFiles
 import DMDTensors
 
 extension StudentGraph {
     /// The student as a file of C99 that needs only the math library. It is C++ too.
     ///
-    /// The names in it begin with that of the file. `about` are lines for the comment at its top.
-    package func cFile(named name: String, about: [String] = []) -> [UInt8] {
+    /// The names in it begin with that of the file. `about` are lines for the comment at its top. The graph's
+    /// conditions and examples are float64.
+    package func cFile(named name: String, about: [String] = [], _ transform: ArrayTransform) -> [UInt8] {
         let stem = name.prefix { $0 != "." }.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" }
         let prefix = (stem.first?.isLetter == true ? "" : "student_") + stem
-        return CFile(self, prefix: prefix).bytes(name: name, about: about)
+        return CFile(self, prefix: prefix).bytes(name: name, about: about, transform)
     }
 }
 
@@ -25,6 +27,7 @@ private struct CFile {
     private var code = ""
     private var stackNumbers = 0
     private var constants: [Float] = []
+    private var constants64: [Double] = [0]
     /// Where the places of each `picked` begin in their table.
     private var pickedPlaces: [[Int]: Int] = [:]
     private var placeTable = [0]
@@ -40,24 +43,25 @@ private struct CFile {
     init(_ graph: StudentGraph, prefix: String) {
         (self.graph, self.prefix, isStored) = (graph, prefix, Self.storedResults(of: graph))
         lastReaders = Self.lastReaders(in: graph, isStored: isStored)
-        for (index, (operation, count)) in graph.operations.enumerated() {
+        for (operation, value) in graph.operations {
+            let (index, count) = (value.index, value.count)
             switch operation {
             case .input(let name): addInput(index, name, count)
             case .constant(let numbers) where count > 1:
                 places[index] = ("\(prefix)_constants", add(constants: numbers))
+            case .constant64(let numbers) where count > 1:
+                places[index] = ("\(prefix)_doubles", constants64.count)
+                constants64 += numbers
             case .picked(_, let places) where pickedPlaces[places] == nil:
                 pickedPlaces[places] = placeTable.count
                 placeTable += places
-            case .function(.logarithm, let value): code += "    if (!(\(text(value, "0")) > 0)) return 1;\n"
             default: break
             }
-            if isStored[index] { store(StudentGraph.Value(index: index, count: count)) }
+            if isStored[index] { store(value) }
         }
-        if case .joined(let parts) = operation(graph.output), !isStored[graph.output.index] {
-            join(parts, "values")
-        } else {
-            set("values", first: 0, to: graph.output)
-        }
+        code += "    if (\(text(graph.status, "0")) == 1) return 1;\n"
+        set("values", first: 0, to: graph.output)
+        code += "    return (int)\(text(graph.status, "0"));\n"
     }
 
     private func operation(_ value: StudentGraph.Value) -> StudentGraph.Operation {
@@ -70,12 +74,15 @@ private struct CFile {
         var isStored = [Bool](repeating: false, count: graph.operations.count)
         func store(_ value: StudentGraph.Value) {
             switch graph.operations[value.index].operation {
-            case .input, .constant: break
+            case .input, .constant, .constant64: break
             case .part(let whole, _): store(whole)
             default: isStored[value.index] = true
             }
         }
-        for (index, (operation, count)) in graph.operations.enumerated() {
+        store(graph.output)
+        store(graph.status)
+        for (operation, result) in graph.operations {
+            let (index, count) = (result.index, result.count)
             for value in operation.operands {
                 uses[value.index] += 1
                 // A single number that enters into many is computed once.
@@ -89,7 +96,7 @@ private struct CFile {
                 operation.operands.forEach(store)
                 isStored[index] = true
             case .zeroBelow(_, let value), .picked(let value, _): store(value)
-            case .joined: isStored[index] = index != graph.output.index
+            case .joined: isStored[index] = true
             default: break
             }
         }
@@ -99,7 +106,7 @@ private struct CFile {
     /// An operation without an array is computed where it is read.
     private static func lastReaders(in graph: StudentGraph, isStored: [Bool]) -> [Int] {
         var readers = Array(graph.operations.indices)
-        readers[graph.output.index] = .max
+        (readers[graph.output.index], readers[graph.status.index]) = (.max, .max)
         for index in graph.operations.indices.reversed() {
             for value in graph.operations[index].operation.operands {
                 readers[value.index] = max(readers[value.index], isStored[index] ? index : readers[index])
@@ -188,14 +195,16 @@ private struct CFile {
     /// The name of an array for a result: a free one, or else a new one.
     private mutating func array(for value: StudentGraph.Value) -> String {
         if stackNumbers > Self.ampleStackNumbers,
-            let free = arrays.firstIndex(where: { $1.count == value.count && lastReaders[$1.index] < value.index })
+            let free = arrays.firstIndex(where: {
+                $1.count == value.count && $1.isFloat64 == value.isFloat64 && lastReaders[$1.index] < value.index
+            })
         {
             arrays[free].holder = value
             return arrays[free].name
         }
         let (name, size) = ("v\(value.index)", Self.padded(value.count))
-        stackNumbers += size
-        code += "    float \(name)[\(size)]\(size == value.count ? "" : " = {0}");\n"
+        stackNumbers += value.isFloat64 ? 2 * size : size
+        code += "    \(value.isFloat64 ? "double" : "float") \(name)[\(size)]\(size == value.count ? "" : " = {0}");\n"
         arrays.append((name, value))
         return name
     }
@@ -234,19 +243,25 @@ private struct CFile {
         func operand(_ operand: StudentGraph.Value) -> String {
             operand.count == 1 ? text(operand, "0") : text(operand, index, offset)
         }
+        let (type, f) = value.isFloat64 ? ("double", "") : ("float", "f")
         switch operation(value) {
         case .constant(let numbers): return Self.literal(numbers[0])
+        case .constant64(let numbers): return "\(numbers[0])"
+        case .converted(let a): return "(\(type))\(operand(a))"
+        case .chosen(let mask, let a, let b): return "(\(operand(mask)) != 0 ? \(operand(a)) : \(operand(b)))"
         case .function(let function, let a):
             switch function {
-            case .exponential: return "expf(\(operand(a)))"
-            case .logarithm: return "logf(\(operand(a)))"
+            case .exponential: return "exp\(f)(\(operand(a)))"
+            case .logarithm: return "log\(f)(\(operand(a)))"
             case .sine: return "sinf(\(operand(a)))"
             case .cosine: return "cosf(\(operand(a)))"
             case .logistic: return "(1 / (1 + expf(-\(operand(a)))))"
             case .squareRoot: return "sqrtf(\(operand(a)))"
-            // Only places in tables are rounded, and they are not negative.
-            case .floor: return "(float)(int)\(operand(a))"
-            case .step: return "(float)(\(operand(a)) >= 0)"
+            // In float32, only places in tables are rounded, and they are not negative.
+            case .floor: return value.isFloat64 ? "floor(\(operand(a)))" : "(float)(int)\(operand(a))"
+            case .step: return "(\(type))(\(operand(a)) >= 0)"
+            case .absolute: return "fabs\(f)(\(operand(a)))"
+            case .isFinite: return "(\(type))(isfinite(\(operand(a))) != 0)"
             }
         case .arithmetic(let arithmetic, let a, let b):
             switch arithmetic {
@@ -254,8 +269,8 @@ private struct CFile {
             case .subtract: return "(\(operand(a)) - \(operand(b)))"
             case .multiply: return "(\(operand(a)) * \(operand(b)))"
             case .divide: return "(\(operand(a)) / \(operand(b)))"
-            case .minimum: return "fminf(\(operand(a)), \(operand(b)))"
-            case .maximum: return "fmaxf(\(operand(a)), \(operand(b)))"
+            case .minimum: return "fmin\(f)(\(operand(a)), \(operand(b)))"
+            case .maximum: return "fmax\(f)(\(operand(a)), \(operand(b)))"
             }
         case .zeroBelow(let limit, let a): return "(\(operand(a)) < \(limit)f ? 0 : \(operand(a)))"
         case .part(let whole, let first): return text(whole, index, first + offset)
@@ -268,19 +283,24 @@ private struct CFile {
     }
 
     /// The whole file.
-    func bytes(name: String, about: [String]) -> [UInt8] {
-        // Nothing may end the comment.
-        let lines = ([name + ": a generator that dmd2 has distilled."] + about).map { $0.replacing("*/", with: "") }
+    func bytes(name: String, about: [String], _ transform: ArrayTransform) -> [UInt8] {
+        // Names and words of the data must neither end the comment nor join its lines.
+        func inComment(_ text: String) -> String {
+            text.onOneLine.replacing(/[*\/?\\](?=[*\/?]|$)/.matchingSemantics(.unicodeScalar)) { "\($0.0) " }
+                .replacing(/\\ $/, with: "\\ .")
+        }
+        let lines = ([name + ": a generator that dmd2 has distilled."] + about).map(inComment)
         let tables =
             Self.table("float \(prefix)_constants", constants.map(Self.literal))
+            + Self.table("double \(prefix)_doubles", constants64.map { "\($0)" })
             + Self.table("int \(prefix)_places", placeTable.map(String.init))
             + "\nconst union \(prefix)_weights \(prefix)_weights = {{"
-        return Array((program(name, lines.joined(separator: "\n   ")) + tables).utf8) + weights.text
+        return Array((program(inComment(name), lines.joined(separator: "\n   "), transform) + tables).utf8)
+            + weights.text
             + Array("}};\n#endif\n".utf8)
     }
 
     private static func literal(_ number: Float) -> String {
-        // A student that diverged returns such numbers in C too.
         number.isNaN ? "NAN" : number.isInfinite ? (number < 0 ? "-INFINITY" : "INFINITY") : "\(number)f"
     }
 
@@ -292,11 +312,26 @@ private struct CFile {
     }
 
     /// All but the tables.
-    private func program(_ name: String, _ about: String) -> String {
+    private func program(_ name: String, _ about: String, _ transform: ArrayTransform) -> String {
         let (p, macro) = (prefix, prefix.uppercased())
-        let kibibytes = (4 * (stackNumbers + noiseCount) + 1023) / 1024
         let valueCount = graph.output.count
+        let kibibytes = (4 * (stackNumbers + noiseCount + 2 * valueCount) + 1023) / 1024
+        let needsFloat64 = transform.needsFloat64 != (false, false)
+        let (suffix, real) = needsFloat64 ? ("_double", "c_double") : ("", "c_float")
+        let ranges = transform.conditionLimits.map { $0.range ?? $0.usable }
         let callNoise = noiseCount / max(1, callCount)
+        func generator(_ suffix: String, _ type: String) -> String {
+            """
+            int \(p)_generate\(suffix)(const \(type) *conditions, uint64_t seed, uint64_t number, \(type) *values)
+            {
+                float noise[\(noiseCount)];
+                int call;
+                for (call = 0; call < \(callCount); ++call)
+                    \(p)_fill(noise + call * \(callNoise), \(callNoise), seed, (uint64_t)call, number);
+                return \(p)_generate_from_noise\(suffix)(conditions, noise, values);
+            }
+            """
+        }
         return #"""
             /* \#(about)
 
@@ -315,11 +350,11 @@ private struct CFile {
                In Fortran, this interface does:
 
                    interface
-                     integer(c_int) function \#(p)_generate(conditions, seed, number, values) bind(c)
+                     integer(c_int) function \#(p)_generate\#(suffix)(conditions, seed, number, values) bind(c)
                        use, intrinsic :: iso_c_binding
-                       real(c_float), intent(in) :: conditions(\#(conditionCount))
+                       real(\#(real)), intent(in) :: conditions(\#(conditionCount))
                        integer(c_int64_t), value :: seed, number
-                       real(c_float), intent(out) :: values(\#(valueCount))
+                       real(\#(real)), intent(out) :: values(\#(valueCount))
                      end function
                    end interface
             */
@@ -332,19 +367,31 @@ private struct CFile {
             extern "C" {
             #endif
 
-            /* The lengths of the arrays. */
+            /* The lengths of the arrays, and whether float is too narrow for the numbers of the data. */
             enum {
                 \#(p)_condition_count = \#(conditionCount),
                 \#(p)_value_count = \#(valueCount),
-                \#(p)_noise_count = \#(noiseCount)
+                \#(p)_noise_count = \#(noiseCount),
+                \#(p)_needs_double = \#(needsFloat64 ? 1 : 0)
             };
 
             /* Makes an example. Conditions and values have the units of the data. Each `number` of a `seed` gives another
-               example, always the same. Returns 0, or 1 if the conditions cannot be used. */
+               example, always the same. All these functions return:
+                 0  the example is made
+                 1  no example: a condition is not finite, is no class, or has a sign that the data do not have
+                 2  the example is made, but a condition lies outside the range of the data
+                 3  no example: float cannot hold these numbers; call the function that ends in _double */
             int \#(p)_generate(const float *conditions, uint64_t seed, uint64_t number, float *values);
 
             /* Makes an example from `noise`, which you fill with numbers of the standard normal distribution. */
             int \#(p)_generate_from_noise(const float *conditions, const float *noise, float *values);
+
+            /* The same in double precision. */
+            int \#(p)_generate_double(const double *conditions, uint64_t seed, uint64_t number, double *values);
+            int \#(p)_generate_from_noise_double(const double *conditions, const float *noise, double *values);
+
+            /* The least and the greatest number of each condition in the data. */
+            extern const double \#(p)_condition_ranges[\#(max(1, ranges.count))][2];
 
             #ifdef __cplusplus
             }
@@ -356,6 +403,7 @@ private struct CFile {
             #include <stddef.h>
 
             extern const float \#(p)_constants[\#(constants.count)];
+            extern const double \#(p)_doubles[\#(constants64.count)];
             extern const int \#(p)_places[\#(placeTable.count)];
 
             /* The weights are float32 numbers, written as the characters of wide strings. Compilers read these twenty times as
@@ -385,11 +433,25 @@ private struct CFile {
                 }
             }
 
-            int \#(p)_generate_from_noise(const float *conditions, const float *noise, float *values)
+            const double \#(p)_condition_ranges[\#(max(1, ranges.count))][2] = {
+                \#((ranges.isEmpty ? [0...0] : ranges).map { "{\($0.lowerBound), \($0.upperBound)}" }.joined(separator: ",\n    "))
+            };
+
+            int \#(p)_generate_from_noise_double(const double *conditions, const float *noise, double *values)
             {
                 int i;
-                for (i = 0; i < \#(conditionCount); ++i) if (!isfinite(conditions[i])) return 1;
-            \#(code)    return 0;
+                (void)conditions, (void)&i;
+            \#(code)}
+
+            int \#(p)_generate_from_noise(const float *conditions, const float *noise, float *values)
+            {
+                double wide_conditions[\#(max(1, conditionCount))] = {0}, wide_values[\#(valueCount)];
+                int i, status;
+                if (\#(p)_needs_double) return 3;
+                for (i = 0; i < \#(p)_condition_count; ++i) wide_conditions[i] = conditions[i];
+                status = \#(p)_generate_from_noise_double(wide_conditions, noise, wide_values);
+                if (status != 1) for (i = 0; i < \#(valueCount); ++i) values[i] = (float)wide_values[i];
+                return status;
             }
 
             /* Numbers of the standard normal distribution: Philox 4x32 with 10 rounds (Salmon et al. 2011), then Box and Muller
@@ -425,14 +487,9 @@ private struct CFile {
                 }
             }
 
-            int \#(p)_generate(const float *conditions, uint64_t seed, uint64_t number, float *values)
-            {
-                float noise[\#(noiseCount)];
-                int call;
-                for (call = 0; call < \#(callCount); ++call)
-                    \#(p)_fill(noise + call * \#(callNoise), \#(callNoise), seed, (uint64_t)call, number);
-                return \#(p)_generate_from_noise(conditions, noise, values);
-            }
+            \#(generator("", "float"))
+
+            \#(generator("_double", "double"))
 
             """#
     }

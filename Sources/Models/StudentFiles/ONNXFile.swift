@@ -1,8 +1,11 @@
 import DMDTensors
 
 extension StudentGraph {
-    /// The student as an ONNX model. Each input is `[N, numbers]`, and the output is `examples` `[N, numbers]`.
-    package var onnxFile: [UInt8] { ONNXFile(self).bytes(producer: "swift-dmd2") }
+    /// The student as an ONNX model. Each input is `[N, numbers]`. The outputs are `examples` `[N, numbers]`, NaN where
+    /// refused, and `status` `[N, 1]`. `about` are lines for its description.
+    package func onnxFile(about: [String] = []) -> [UInt8] {
+        ONNXFile(self).bytes(producer: "swift-dmd2", about: about.joined(separator: "\n"))
+    }
 }
 
 /// Writes a ``StudentGraph`` as a model file of ONNX.
@@ -12,27 +15,42 @@ private struct ONNXFile {
     private var nodes: [Message] = []
     private var constants: [Message] = []
     private var inputs: [Message] = []
-    private let output: Message
+    private let outputs: [Message]
 
-    private static let floatType = 1, integerType = 7
+    private static let floatType = 1, statusType = 6, integerType = 7, doubleType = 11
 
     init(_ graph: StudentGraph) {
-        output = Self.description("examples", graph.output.count)
+        outputs = [
+            Self.description("examples", graph.output.count, Self.type(of: graph.output)),
+            Self.description("status", 1, Self.statusType),
+        ]
         var names: [String] = []
         func name(_ value: StudentGraph.Value) -> String { names[value.index] }
-        for (operation, count) in graph.operations {
-            let result = "v\(names.count)"
+        for (operation, own) in graph.operations {
+            let (result, count) = ("v\(names.count)", own.count)
             switch operation {
             case .input(let input):
-                inputs.append(Self.description(input, count))
+                inputs.append(Self.description(input, count, Self.type(of: own)))
                 names.append(input)
                 continue
             case .constant(let numbers):
                 names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
                 continue
+            case .constant64(let numbers):
+                names.append(
+                    numbers.withUnsafeBytes { constant(Array($0), Self.doubleType, count == 1 ? [] : [1, count]) })
+                continue
             case .function(.step, let value):
-                add("Less", [name(value), constant([0], [])], result + "less")
-                add("Where", [result + "less", constant([0], []), constant([1], [])], result)
+                add("Less", [name(value), constant(0, like: own)], result + "less")
+                add("Where", [result + "less", constant(0, like: own), constant(1, like: own)], result)
+            case .function(.isFinite, let value):
+                add("Abs", [name(value)], result + "size")
+                add("Less", [result + "size", constant(.infinity, like: own)], result + "less")
+                add("Cast", [result + "less"], result, ["to": Self.type(of: own)])
+            case .converted(let value): add("Cast", [name(value)], result, ["to": Self.type(of: own)])
+            case .chosen(let mask, let a, let b):
+                add("Less", [name(mask), constant(0.5, like: own)], result + "less")
+                add("Where", [result + "less", name(b), name(a)], result)
             case .function(let function, let value): add(Self.name(function), [name(value)], result)
             case .arithmetic(let arithmetic, let a, let b): add(Self.name(arithmetic), [name(a), name(b)], result)
             case .zeroBelow(let limit, let value):
@@ -75,8 +93,15 @@ private struct ONNXFile {
             }
             names.append(result)
         }
-        add("Identity", [name(graph.output)], "examples")
+        add("Cast", [name(graph.status)], "status", ["to": Self.statusType])
+        let refused = withUnsafeBytes(of: StudentGraph.Status.refused.rawValue) {
+            constant(Array($0), Self.statusType, [])
+        }
+        add("Equal", ["status", refused], "refused")
+        add("Where", ["refused", constant(.nan, like: graph.output), name(graph.output)], "examples")
     }
+
+    private static func type(of value: StudentGraph.Value) -> Int { value.isFloat64 ? doubleType : floatType }
 
     private static func name(_ function: StudentGraph.Function) -> String {
         switch function {
@@ -87,7 +112,8 @@ private struct ONNXFile {
         case .logistic: "Sigmoid"
         case .squareRoot: "Sqrt"
         case .floor: "Floor"
-        case .step: preconditionFailure("ONNXFile: a step is two operations")
+        case .absolute: "Abs"
+        case .step, .isFinite: preconditionFailure("ONNXFile: \(function) is several operations")
         }
     }
 
@@ -140,6 +166,12 @@ private struct ONNXFile {
         numbers.withUnsafeBytes { constant(Array($0), Self.floatType, sizes) }
     }
 
+    /// A single number in the precision of a value.
+    private mutating func constant(_ number: Double, like value: StudentGraph.Value) -> String {
+        value.isFloat64
+            ? withUnsafeBytes(of: number) { constant(Array($0), Self.doubleType, []) } : constant([Float(number)], [])
+    }
+
     private mutating func constant(integers: [Int]) -> String {
         integers.map { Int64($0) }.withUnsafeBytes { constant(Array($0), Self.integerType, [integers.count]) }
     }
@@ -156,25 +188,26 @@ private struct ONNXFile {
     }
 
     /// The bytes of the file.
-    func bytes(producer: String) -> [UInt8] {
+    func bytes(producer: String, about: String) -> [UInt8] {
         var graph = Message()
         for node in nodes { graph.add(1, node) }
         graph.add(2, "student")
         for constant in constants { graph.add(5, constant) }
         for input in inputs { graph.add(11, input) }
-        graph.add(12, output)
+        for output in outputs { graph.add(12, output) }
         var operators = Message()
         operators.add(2, 17)
         var model = Message()
         model.add(1, 8)
         model.add(2, producer)
+        model.add(6, about)
         model.add(7, graph)
         model.add(8, operators)
         return model.bytes
     }
 
-    /// A tensor `[N, count]` of float32.
-    private static func description(_ name: String, _ count: Int) -> Message {
+    /// A tensor `[N, count]`.
+    private static func description(_ name: String, _ count: Int, _ elementType: Int) -> Message {
         var shape = Message()
         var batch = Message()
         batch.add(2, "N")
@@ -183,7 +216,7 @@ private struct ONNXFile {
         numbers.add(1, count)
         shape.add(1, numbers)
         var tensor = Message()
-        tensor.add(1, floatType)
+        tensor.add(1, elementType)
         tensor.add(2, shape)
         var type = Message()
         type.add(1, tensor)

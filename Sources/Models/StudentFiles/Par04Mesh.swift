@@ -1,3 +1,5 @@
+import DMDFiles
+
 /// The cells of Geant4's example Par04: equal cylinders, one behind the other.
 ///
 /// The example's model type `VAE` passes one input: noise, the particle's energy divided by the largest, its angle, and
@@ -34,11 +36,11 @@ package struct Par04Mesh: Sendable, Equatable {
         }
     }
 
-    /// A macro with which the example draws 100 showers of 10 GeV with a student.
+    /// A macro with which the example draws 100 showers with a student.
     ///
     /// The example has two meshes: one for the model, and one that reads the deposits. Both must be that of the student.
     /// `setInferenceLibrary` opens the model, so it comes after its path.
-    package func macro(model path: String, noiseCount: Int) -> String {
+    package func macro(model path: String, noiseCount: Int, megaelectronvolts: Double) -> String {
         func cells(_ command: String) -> String {
             """
             /Par04/\(command)/setSizeOfRhoCells \(Self.text(widthMillimetres)) mm
@@ -70,7 +72,7 @@ package struct Par04Mesh: Sendable, Equatable {
             /Par04/inference/setInferenceLibrary ONNX
 
             # The particles
-            /gun/energy 10 GeV
+            /gun/energy \(NumberText.round(megaelectronvolts / 1000)) GeV
             /gun/position 0 0 0
             /gun/direction 0 1 0
             /analysis/setFileName student.root

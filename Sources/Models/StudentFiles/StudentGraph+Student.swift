@@ -7,18 +7,26 @@ extension StudentGraph {
     /// The inputs are `conditions`, in the units of the data, and `noise` with numbers of the standard normal
     /// distribution. Each further call of the student has one more, `noise1` and so on. For Geant4's example Par04, all
     /// are one input, as ``Par04Mesh`` says.
+    ///
+    /// Conditions and examples are float32, unless the data need float64 or `isFloat64` asks for it.
     package init?(
         _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
-        for mesh: Par04Mesh? = nil
+        isFloat64: Bool = false, for mesh: Par04Mesh? = nil
     ) {
         self.init()
         let denoiser = Denoiser(network)
         let noiseCount = sigmas.count * transform.width
         let input = mesh.map { _ in self.input("input", count: noiseCount + Par04Mesh.conditionCount) }
-        let conditions =
+        let needsFloat64 = transform.needsFloat64
+        let given =
             input.map {
                 self(.multiply, part($0, noiseCount..<noiseCount + 1), constant(Par04Mesh.largestEnergy))
-            } ?? self.input("conditions", count: transform.conditionCount)
+            }
+            ?? self.input(
+                "conditions", count: transform.conditionCount, isFloat64: isFloat64 || needsFloat64.conditions)
+        let wide = given.count > 0 ? converted(given, toFloat64: true) : given
+        let check = transform.checked(wide, &self)
+        let conditions = check?.conditions ?? wide
         let known = transform.encodedConditions(conditions, &self)
         var examples: Value?
         for (call, sigma) in sigmas.enumerated() {
@@ -31,8 +39,26 @@ extension StudentGraph {
             examples = denoised
         }
         guard let examples else { return nil }
-        let decoded = transform.decoded(examples, conditions, sigmaData: Float(network.sigmaData), &self)
-        if let mesh { _ = picked(self(.divide, decoded, conditions), mesh.places) }
+        // The transform looks numbers up in tables, which a NaN must not reach.
+        let areFinite = self(.isFinite, examples)
+        var values = transform.decoded(
+            chosen(areFinite, examples, constant(0)), conditions, sigmaData: Float(network.sigmaData), &self)
+        if let mesh {
+            let energy = converted(conditions, toFloat64: values.isFloat64)
+            values = converted(picked(self(.divide, values, energy), mesh.places), toFloat64: false)
+        } else {
+            if let places = transform.cellPlaces {
+                values = picked(values, places.indices.sorted { places[$0] < places[$1] })
+            }
+            values = converted(values, toFloat64: isFloat64 || needsFloat64.values)
+        }
+        var isRefused = self(.maximum, anyIsZero(areFinite), anyIsZero(self(.isFinite, values)))
+        status = isRefused
+        if let check {
+            isRefused = self(.maximum, isRefused, check.isRefused)
+            status = chosen(isRefused, isRefused, self(.multiply, check.isOutside, Float(Status.extrapolated.rawValue)))
+        }
+        output = values
     }
 
     /// D(x; s) = c_skip x + c_out F(c_in x; c_noise), see ``Preconditioning``.

@@ -9,6 +9,8 @@ package struct StudentGraph {
     struct Value {
         let index: Int
         let count: Int
+        /// Networks compute in float32. Conditions and examples can need float64.
+        var isFloat64 = false
     }
 
     /// An operation with one result. Operands with a single number are repeated.
@@ -16,6 +18,11 @@ package struct StudentGraph {
         case input(name: String)
         /// The same numbers for all examples.
         case constant([Float])
+        case constant64([Double])
+        /// The same numbers in the other precision.
+        case converted(Value)
+        /// The second operand where the first is 1, and the third where it is 0.
+        case chosen(Value, Value, Value)
         case function(Function, Value)
         case arithmetic(Arithmetic, Value, Value)
         /// Replaces numbers below a limit by 0.
@@ -38,33 +45,56 @@ package struct StudentGraph {
 
         var operands: [Value] {
             switch self {
-            case .input, .constant: []
+            case .input, .constant, .constant64: []
             case .function(_, let a), .zeroBelow(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _),
-                .reduced(_, let a, _), .repeated(let a, _, _):
+                .reduced(_, let a, _), .repeated(let a, _, _), .converted(let a):
                 [a]
             case .arithmetic(_, let a, let b), .product(let a, let b, _, _, _), .entries(let a, let b): [a, b]
+            case .chosen(let mask, let a, let b): [mask, a, b]
             case .joined(let parts): parts
             }
         }
     }
 
-    /// `step` is 1 from 0 on, and 0 below.
-    enum Function { case exponential, logarithm, sine, cosine, logistic, squareRoot, floor, step }
+    /// `step` is 1 from 0 on, and 0 below. `isFinite` is 1 or 0.
+    enum Function { case exponential, logarithm, sine, cosine, logistic, squareRoot, floor, step, absolute, isFinite }
     enum Reduction { case sum, maximum }
     enum Arithmetic { case add, subtract, multiply, divide, minimum, maximum }
 
-    private(set) var operations: [(operation: Operation, count: Int)] = []
-    /// The last result.
-    var output: Value { Value(index: operations.count - 1, count: operations.last?.count ?? 0) }
+    /// What a student tells its caller about an example. The C file returns these numbers, and ONNX has them as `status`.
+    package enum Status: Int32 {
+        case made = 0
+        /// A condition cannot be used, or the result is not finite. There is no example.
+        case refused = 1
+        /// A condition lies outside the range of the data.
+        case extrapolated = 2
+        /// The caller has asked for float32, which cannot hold the numbers. There is no example.
+        case needsFloat64 = 3
+    }
+
+    private(set) var operations: [(operation: Operation, value: Value)] = []
+    /// The results: the example, and its ``Status`` as a single number.
+    var output = Value(index: 0, count: 0), status = Value(index: 0, count: 0)
 
     init() {}
 
-    private mutating func add(_ operation: Operation, count: Int) -> Value {
-        operations.append((operation, count))
-        return output
+    /// A result has the precision of its operands, which must agree, unless `isFloat64` is given.
+    private mutating func add(_ operation: Operation, count: Int, isFloat64: Bool? = nil) -> Value {
+        let precisions = Set(operation.operands.map(\.isFloat64))
+        precondition(precisions.count < 2, "StudentGraph: operands of both precisions")
+        let value = Value(index: operations.count, count: count, isFloat64: isFloat64 ?? precisions.first ?? false)
+        operations.append((operation, value))
+        return value
     }
 
-    mutating func input(_ name: String, count: Int) -> Value { add(.input(name: name), count: count) }
+    mutating func input(_ name: String, count: Int, isFloat64: Bool = false) -> Value {
+        add(.input(name: name), count: count, isFloat64: isFloat64)
+    }
+
+    mutating func constant(float64 numbers: [Double]) -> Value {
+        add(.constant64(numbers), count: numbers.count, isFloat64: true)
+    }
+
     mutating func constant(_ numbers: [Float]) -> Value { add(.constant(numbers), count: numbers.count) }
     mutating func constant(_ number: Float) -> Value { constant([number]) }
 
@@ -78,7 +108,22 @@ package struct StudentGraph {
     }
 
     mutating func callAsFunction(_ arithmetic: Arithmetic, _ a: Value, _ number: Float) -> Value {
-        self(arithmetic, a, constant(number))
+        self(arithmetic, a, a.isFloat64 ? constant(float64: [Double(number)]) : constant(number))
+    }
+
+    mutating func converted(_ value: Value, toFloat64: Bool) -> Value {
+        value.isFloat64 == toFloat64 ? value : add(.converted(value), count: value.count, isFloat64: toFloat64)
+    }
+
+    /// `a` where `mask` is 1, and `b` where it is 0. The other one may be NaN.
+    mutating func chosen(_ mask: Value, _ a: Value, _ b: Value) -> Value {
+        add(.chosen(mask, a, b), count: max(mask.count, a.count, b.count))
+    }
+
+    /// 1 if any of an example's flags is 0, and otherwise 0; in float32.
+    mutating func anyIsZero(_ flags: Value) -> Value {
+        let opposite = self(.add, self(.multiply, converted(flags, toFloat64: false), -1), 1)
+        return flags.count == 1 ? opposite : reduced(.maximum, opposite, length: flags.count)
     }
 
     /// low + (high - low) share.
@@ -122,7 +167,7 @@ package struct StudentGraph {
 
     /// Traps: if float32 cannot count the numbers of the table.
     mutating func entries(_ table: Value, at places: Value) -> Value {
-        precondition(table.count <= 1 << 24, "StudentGraph: a table of \(table.count) numbers")
+        precondition(places.isFloat64 || table.count <= 1 << 24, "StudentGraph: a table of \(table.count) numbers")
         return add(.entries(table, at: places), count: places.count)
     }
 

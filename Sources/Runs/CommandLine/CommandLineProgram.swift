@@ -18,7 +18,7 @@ package struct CommandLineProgram {
         if words.first == "help" && words.count > 1 { words = words.dropFirst() + ["--help"] }
         if let message = Self.unknownCommand(words, of: root, name: name) { fail(.usage, message) }
         do {
-            var command = try root.parseAsRoot(Array(words))
+            var command = try root.parseAsRoot(Self.joiningNegativeNumbers(words))
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
@@ -28,6 +28,16 @@ package struct CommandLineProgram {
             end(with: error)
         }
         endProcess(ExitStatus.done.rawValue)
+    }
+
+    /// Turns `--guidance -1` into `--guidance=-1`. The parser would take the number for an option, and miss the value.
+    static func joiningNegativeNumbers(_ words: ArraySlice<String>) -> [String] {
+        words.reduce(into: []) { joined, word in
+            guard let last = joined.last, last.hasPrefix("--"), last != "--", !last.contains("="),
+                word.prefixMatch(of: /-(\.?[0-9]|inf)/) != nil
+            else { return joined.append(word) }
+            joined[joined.count - 1] += "=" + word
+        }
     }
 
     /// Explains that the first word is not a command. Returns nil if it is one. The parser itself would complain about

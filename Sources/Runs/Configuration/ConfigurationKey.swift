@@ -194,11 +194,12 @@ package struct FormerDefault<Configuration: Sendable>: Sendable {
 /// | 1 | up to a97ec6e | `run.yaml` has no `distil.criticKnowsCall` |
 /// | 2 | up to 07f00f7 | it has that key, but no `run.defaults` |
 /// | 3 | up to 0ee599d | `run.defaults: 3` |
-/// | 4 | since then | `run.defaults: 4` |
+/// | 4 | up to 4662535 | `run.defaults: 4` |
+/// | 5 | since then | `run.defaults: 5` |
 package enum DefaultsVersion {
     /// The version of today's defaults. Raise it if you change a default after a release, and enter the old value into
     /// the configuration's `formerDefaults`.
-    package static let current = 4
+    package static let current = 5
 
     static let key = "run.defaults"
     /// A run records every key, but users never write all of these.

@@ -176,7 +176,7 @@ extension CheckpointError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus {
         switch self {
         case .locked, .noLocks, .newer, .system, .noSpace: .runFolderUnusable
-        case .damaged, .mismatch, .incomplete, .notDownloaded: .badData
+        case .damaged, .notFinite, .mismatch, .incomplete, .notDownloaded: .badData
         case .unknownStep, .noAverage: .inputMissing
         case .superseded: .stoppedResumable
         }

@@ -39,7 +39,7 @@ struct RecordedRun {
         guard !path.isEmpty, !path.hasPrefix("/") else { return path }
         let place = "\(start)/\(path)"
         // A pattern such as events_*.h5 is no file, but its folder is there.
-        let witness = path.contains("*") ? (place as NSString).deletingLastPathComponent : place
+        let witness = path.contains(where: "*?[".contains) ? place.folderOfPattern : place
         return FileManager.default.fileExists(atPath: witness) ? place : path
     }
 

@@ -64,7 +64,7 @@ package enum Report {
         let tiles: [Markup] = result.highlights.map {
             "<div class=\"tile\"><b>\($0.value)</b><span>\($0.meaning)</span></div>"
         }
-        let notes: [Markup] = ([result.note] + result.omissions).filter { !$0.isEmpty }.map {
+        let notes: [Markup] = (result.remarks + [result.note] + result.omissions).filter { !$0.isEmpty }.map {
             "<p class=\"note\">\($0)</p>"
         }
         return """

@@ -126,6 +126,8 @@ package struct EvaluationSummary: Sendable, Equatable {
     /// Sentences about the distribution of the student's examples. The verdict comes first, and then the differences
     /// from the data, the largest first. Empty if no certificate was made.
     package var findings: [String]
+    /// Further sentences about the examples, such as whether they are copies.
+    package var remarks: [String] = []
     package var highlights: [Highlight]
     /// A sentence for the top of the report, and one for the end of the table; empty: none.
     package var introduction: String, note: String
@@ -145,6 +147,7 @@ package struct EvaluationSummary: Sendable, Equatable {
     package var text: String {
         let difference = findings.dropFirst().first.map { " The largest difference: \($0)." } ?? ""
         return Columns.text(table) + (findings.first.map { "\n\n" + $0 + difference } ?? "")
+            + remarks.map { "\n" + $0 }.joined()
             + (omissions.isEmpty ? "" : "\n\n" + omissions.joined(separator: "\n"))
     }
 }

@@ -91,12 +91,28 @@ extension DataConfiguration.Source: ConfigurationValue {
     }
 }
 
+/// The names of arrays or columns. A configuration has a single one without brackets.
+package struct ArrayNames: ConfigurationValue, ExpressibleByArrayLiteral {
+    package let names: [String]
+
+    package static var kind: String { "a name or a list of names" }
+
+    package init(arrayLiteral names: String...) { self.names = names }
+
+    package init?(node: Node) {
+        guard let names = String(node: node).map({ $0.isEmpty ? [] : [$0] }) ?? [String](node: node) else { return nil }
+        self.names = names
+    }
+
+    package var yaml: String { names.count > 1 ? names.yaml : (names.first ?? "").yaml }
+}
+
 extension ExampleLayout: ConfigurationValue {
     package static var kind: String { "auto, first, last or files" }
 }
 
 extension ArrayTransform.Kind: ConfigurationValue {
-    package static var kind: String { "linear, log, shares, sharesByEnergy or quantiles" }
+    package static var kind: String { "auto, linear, log, shares, sharesByEnergy or quantiles" }
 }
 
 extension TeacherConfiguration.Sampler: ConfigurationValue {

@@ -1,4 +1,5 @@
 import DMDCoordination
+import DMDDatasets
 import DMDDiffusion
 import DMDModels
 import DMDRuns
@@ -12,7 +13,9 @@ extension RunConfiguration {
             ("data.calorimeter", data.calorimeter),
             ("teacher.weights", teacher.weights), ("distil.prompts", distil.prompts),
         ]
-        if case .file(let path) = data.source { inputs.insert(("data.source", path), at: 0) }
+        if case .file(let path) = data.source {
+            inputs = ((try? ArrayFile.files(at: path)) ?? [path]).map { ("data.source", $0) } + inputs
+        }
         inputs += (teacher.model?.weightPaths ?? []).map { ("teacher.weights", $0) }
         return inputs + data.conditions.map { ("data.conditions", $0) }
     }

@@ -1,3 +1,4 @@
+import DMDDatasets
 import DMDFiles
 import DMDModels
 package import DMDRuns
@@ -27,7 +28,7 @@ extension RunConfiguration {
         }
         // Runs of earlier versions have it only for arrays.
         guard let transform = try? ArrayKind(self).savedTransform() else { return false }
-        ArrayKind.setNetwork(of: &self, sizes: transform.sizes, conditionCount: transform.conditionCount)
+        ArrayKind.setNetwork(of: &self, sizes: transform.sizes, numberCount: transform.numberCount)
         return true
     }
 
@@ -59,7 +60,7 @@ extension RunConfiguration {
 
     /// False for what comes with the programs.
     private static func namesFile(_ value: String) -> Bool {
-        !["", "photons", "electrons"].contains(value) && ShippedWeights(rawValue: value) == nil
+        !value.isEmpty && Calorimeter.builtIn[value] == nil && ShippedWeights(rawValue: value) == nil
     }
 
     private mutating func useCopies(where isWanted: (String) -> Bool) {

@@ -1,3 +1,4 @@
+import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDModels
@@ -15,8 +16,8 @@ extension RunConfiguration {
     private static let dataKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "data.source", \.data.source, .any,
-            "digits, mixture2d, showers, or a path: a csv.gz file, an IDX file of images, images with captions or "
-                + "classes, a text file of prompts, or arrays (.h5, .nc, .npy, .npz)", files: []),
+            "digits, mixture2d, showers, or a path: a table (.csv, .tsv), arrays (.h5, .nc, .npy, .npz), an IDX file "
+                + "of images, images with captions or classes, or a text file of prompts", files: []),
         ConfigurationKey(
             "data.labels", \.data.labels, .any,
             "path of the IDX file with the labels, if data.source is an IDX file of images", files: []),
@@ -29,23 +30,25 @@ extension RunConfiguration {
             "black and white level of picture files, such as [0, 4095]; empty = 0 and 255 for 8 bits per sample, and the "
                 + "range of the data set for more", before: "[]"),
         ConfigurationKey(
-            "data.values", \.data.values, .any, "name of the dataset with the examples, if data.source is an HDF5 file"),
+            "data.values", \.data.values, .any,
+            "the array or table with the examples, or several arrays or columns; empty = all that are not conditions"),
         ConfigurationKey(
             "data.conditions", \.data.conditions, .any,
-            "conditioning arrays, one row per example: datasets of the same file, or paths of npy files", files: []),
+            "conditioning arrays or columns, one row per example: names in the same file, or paths of npy files",
+            files: []),
         ConfigurationKey(
             "data.examples", \.data.examples, .any,
             "what counts the examples of arrays: their first or last dimension (first, last), or their files, one example "
                 + "each (files); auto = found out from the files", before: "first"),
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
-            "transform of the array values before training: none (linear), logarithm (log), or energy fractions per "
+            "transform of the values before training: by the nature of each column (auto), none (linear), logarithm (log), or energy fractions per "
                 + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy), "
                 + "or the ranks of total, layers and cells as normal numbers (quantiles)"),
         ConfigurationKey(
             "data.calorimeter", \.data.calorimeter, .any,
-            "detector geometry of the values: photons, electrons, or the path of a CaloChallenge binning file; empty = "
-                + "none", files: ["photons", "electrons"]),
+            "detector geometry of the values: photons, electrons, par04, or the path of a CaloChallenge binning file; empty = "
+                + "none", files: Set(Calorimeter.builtIn.keys)),
         ConfigurationKey(
             "data.periodicAxis", \.network.periodicAxis, .atLeast(0),
             "periodic axis of the array, such as an azimuthal angle, for circular padding in a U-Net or dit; axis 0 counts "

@@ -99,19 +99,19 @@ package struct DataConfiguration: Sendable, Equatable {
     /// ``PictureValues`` finds.
     package var levels: [Double] = []
 
-    /// The name of the array with the examples in an HDF5 file.
-    package var values = ""
+    /// The names of the arrays or columns with the examples. None: all that are no conditions.
+    package var values: ArrayNames = []
 
-    /// The arrays with what is known about each example: names in the HDF5 file, or paths of npy files.
+    /// The arrays with what is known about each example: names in the file, or paths of npy files.
     package var conditions: [String] = []
 
     /// Which numbers of the files make an example.
     package var examples = ExampleLayout.auto
 
     /// What happens to the numbers of an array before the networks learn them.
-    package var transform = ArrayTransform.Kind.linear
+    package var transform = ArrayTransform.Kind.auto
 
-    /// The detector whose cells the values are: `photons` or `electrons`, which are built in, or the path of its
+    /// The detector whose cells the values are: `photons`, `electrons` or `par04`, which are built in, or the path of its
     /// description. Empty: none.
     package var calorimeter = ""
 }
@@ -129,5 +129,6 @@ extension RunConfiguration {
         FormerDefault("distil.studentLearningRate", upTo: 2, "4e-4"),
         FormerDefault("distil.criticLearningRate", upTo: 2, "8e-4"),
         FormerDefault("data.examples", upTo: 3, "first"),
+        FormerDefault("data.transform", upTo: 4, "linear"),
     ]
 }

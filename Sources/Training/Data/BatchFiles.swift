@@ -103,6 +103,9 @@ package struct BatchFiles: Sendable {
         }
     }
 
+    /// True if a file matches its hash and this origin.
+    func isIntact(_ file: Int) -> Bool { (try? read(file, shape: nil)) != nil }
+
     /// Removes the files with such metadata, and returns their number.
     package func removeFiles(where isOutdated: ([String: String]) -> Bool) throws(CheckpointError) -> Int {
         let outdated = (0..<fileCount).map(path).filter {
@@ -131,14 +134,17 @@ package struct BatchFiles: Sendable {
         return numbers
     }
 
-    /// Reads single images of `elementCount` values, one after the other. Does not check hashes.
-    package func values(_ numbers: [Int], elementCount: Int) throws(CheckpointError) -> [Float] {
+    /// Reads single images of `elementCount` values, or only some `places` of each, one after the other. Does not check hashes.
+    package func values(_ numbers: [Int], elementCount: Int, places: Range<Int>? = nil) throws(CheckpointError)
+        -> [Float]
+    {
+        let places = places ?? 0..<elementCount
         var values: [Float] = []
-        values.reserveCapacity(numbers.count * elementCount)
+        values.reserveCapacity(numbers.count * places.count)
         for number in numbers {
             let (file, place) = number.quotientAndRemainder(dividingBy: batch)
             values += try openFiles.file(path(file)).values(
-                Self.images, range: place * elementCount..<(place + 1) * elementCount)
+                Self.images, range: place * elementCount + places.lowerBound..<place * elementCount + places.upperBound)
         }
         return values
     }

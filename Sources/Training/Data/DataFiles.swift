@@ -8,7 +8,7 @@ import Foundation
 /// if they were replaced.
 struct DataFiles: Codable, Equatable {
     /// Files by the key that names them, and then by their path below the value of the key. The path is empty if the value
-    /// is the file itself. If the value names several files, as `events_*.h5` does, they are beside it.
+    /// is the file itself. If the value names several files, as `jobs/*/out.h5` does, their paths begin at its first wildcard.
     private(set) var files: [String: [String: FileFingerprint]]
 
     /// Of a folder with more files, only so many are read, spread over the whole list.
@@ -56,15 +56,19 @@ struct DataFiles: Codable, Equatable {
 
     private static func join(_ path: String, _ name: String) -> String {
         if name.isEmpty { return path }
-        let place = URL(filePath: path)
-        let folder = place.lastPathComponent.contains("*") ? place.deletingLastPathComponent() : place
-        return folder.appending(path: name).relativePath
+        let folder = ArrayFile.isPattern(path) ? path.folderOfPattern : path
+        return folder.isEmpty ? name : (folder as NSString).appendingPathComponent(name)
     }
 
     private static func names(at path: String) -> [String] {
-        guard DataFile.isFolder(path) else {
-            let files = (try? ArrayFile.files(at: path)) ?? [path]
-            return files == [path] ? [""] : files.map { URL(filePath: $0).lastPathComponent }
+        guard DataFile.isFolder(path), !ArrayFile.isAt(path) else {
+            let (files, folder) = (
+                (try? ArrayFile.files(at: path)) ?? [path], DataFile.isFolder(path) ? path : path.folderOfPattern
+            )
+            let count = DataFile.isFolder(path) ? min(files.count, mostFiles) : files.count
+            return (0..<count).map { files[$0 * files.count / count] }.map {
+                $0 == path ? "" : String($0.dropFirst(folder.count).drop { $0 == "/" })
+            }
         }
         // The folder may be a link to another one.
         let folder = URL(filePath: path).resolvingSymlinksInPath().path
@@ -85,7 +89,7 @@ extension RunConfiguration {
     private var dataPaths: [String: String] {
         var paths = ["data.labels": data.labels, "distil.prompts": distil.prompts]
         if case .file(let path) = data.source { paths["data.source"] = path }
-        for (number, path) in data.conditions.enumerated() where ArrayFile.isNamed(path) {
+        for (number, path) in data.conditions.enumerated() where ArrayFile.isNPY(path) {
             paths["\(Self.conditions)\(number)"] = path
         }
         return paths.filter { !$0.value.isEmpty }

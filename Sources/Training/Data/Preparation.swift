@@ -14,16 +14,18 @@ package struct Preparation {
     }
 
     package let parts: [Part]
+    /// What people should know about the conversion: a line for each thing.
+    let notes: [String]
     /// Writes what the run needs beside the files. One rank calls it first.
     let begin: () throws -> Void
     /// Returns what the networks learn, once all files are complete.
     let examples: () throws -> any ExampleSource
 
     package init(
-        _ parts: [Part] = [], begin: @escaping () throws -> Void = {},
+        _ parts: [Part] = [], notes: [String] = [], begin: @escaping () throws -> Void = {},
         examples: @escaping () throws -> any ExampleSource
     ) {
-        (self.parts, self.begin, self.examples) = (parts, begin, examples)
+        (self.parts, self.notes, self.begin, self.examples) = (parts, notes, begin, examples)
     }
 }
 

@@ -86,6 +86,8 @@ package final class EvaluationStage {
         let student = try ranks.drawnRows(
             condition, width: width, describe, report: { report(task: batches + $0, images: $1) },
             generate: generators.studentImages)
+        try NotFinite.check(teacher, count: condition.count, of: "teacher")
+        try NotFinite.check(student, count: condition.count, of: "student")
         return (teacher, student)
     }
 

@@ -1,3 +1,4 @@
+import DMDCoordination
 import DMDDatasets
 import DMDFiles
 package import DMDModels
@@ -20,18 +21,42 @@ extension ArrayKind {
             widthMillimetres: (first.radii.last ?? 0) / Double(widths.count), depthMillimetres: depthMillimetres)
     }
 
-    /// What a student makes of which conditions, and where it comes from, for people.
-    package func description(of export: WeightsExport) throws -> [String] {
-        let transform = try savedTransform()
-        let sizes = transform.sizes.map(String.init).joined(separator: " x ")
-        let conditions = zip(configuration.data.conditionNames, transform.conditionWidths).map {
-            "\($0) (\($1))"
+    /// Par04 gives a student MeV. Returns an energy of the data in this unit, and a doubt if they seem to have another.
+    ///
+    /// Throws: if the cells cannot have the unit of the energy, or if the run has taken their axes for others.
+    package func checkForPar04(_ mesh: Par04Mesh) throws -> (megaelectronvolts: Double, doubt: String?) {
+        let (transform, usual) = (try transform() ?? savedTransform(), 10_000.0)
+        let grid = [mesh.layers, mesh.angles, mesh.radii]
+        if transform.sizes.count == 3, transform.sizes != grid, transform.sizes.sorted() == grid.sorted(),
+            transform.cellPlaces == nil
+        {
+            throw CommandFailure(
+                .badData,
+                "--for par04: this run has learnt its showers' axes in another order than layer, angle, radius; begin a new run"
+            )
         }
-        let values = configuration.data.values.isEmpty ? "examples" : configuration.data.values
-        return [
-            "Run \(configuration.run.name), step \(export.origin["step", default: ""]), \(export.values.name) weights, dmd2 \(Version.current).",
-            "Values: \(values) (\(sizes)), the last dimension fastest. Conditions: "
-                + (conditions.isEmpty ? "none." : conditions.joined(separator: ", ") + "."),
-        ]
+        guard let range = transform.conditionLimits[0].range, let prepared = try? preparedExamples() else {
+            return (usual, nil)
+        }
+        let showers = try prepared.decoded(
+            SampleSheet.spread(Array(0..<prepared.count), count: min(prepared.count, 100)))
+        let share = Self.visibleShare(of: showers)
+        let fact =
+            "the data have \(transform.conditionLimits[0].text), and cells with \(NumberText.figure(share)) times that"
+        guard share <= Self.plausibleShares.upperBound else {
+            throw CommandFailure(
+                .badData, "--for par04: \(fact); the example needs both in MeV, so convert them and train again")
+        }
+        // Its own showers have 1 GeV to 1 TeV.
+        let isPlausible = Self.plausibleShares.contains(share) && range.lowerBound >= 100 && range.upperBound <= 1e7
+        return (
+            range.contains(usual) ? usual : showers.map { $0.conditions[0] }.sorted()[showers.count / 2],
+            isPlausible ? nil : "\(fact); Par04 reads both as MeV, so check their unit"
+        )
+    }
+
+    /// Where a student comes from, for people.
+    package func origin(of export: WeightsExport) -> String {
+        "Run \(configuration.run.name), step \(export.origin["step", default: ""]), \(export.values.name) weights, dmd2 \(Version.current)."
     }
 }

@@ -47,9 +47,15 @@ package struct RunSampler {
     }
 
     /// Passes the examples of a condition to `use`, a batch at a time. Example i starts from noise number i of the seed.
+    ///
+    /// Throws: if one is not finite.
     func forEachBatch(
         of condition: Condition, seed: UInt64, use: (_ range: Range<Int>, _ examples: Tensor) throws -> Void
-    ) rethrows {
-        try drawing(seed).forEachBatch(of: condition, generate, use: use)
+    ) throws {
+        try drawing(seed).forEachBatch(of: condition, generate) { range, examples in
+            try NotFinite.check(
+                examples.elements, count: range.count, first: range.lowerBound, of: metadata["role"] ?? "network")
+            try use(range, examples)
+        }
     }
 }

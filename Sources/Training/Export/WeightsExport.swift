@@ -22,6 +22,7 @@ package struct WeightsExport: Sendable {
     package let tensors: [(name: String, shape: [Int])]
 
     private let reader: CheckpointReader
+    private let folder: String
     private let storedNames: [String: String]
 
     /// Finds the weights of `role`. Without `values` they are those that the run itself uses. For a student,
@@ -47,7 +48,7 @@ package struct WeightsExport: Sendable {
             if !names(.raw).isEmpty { throw .noAverage(path: checkpoint.folder, network: role.rawValue) }
             throw .mismatch(path: checkpoint.folder, reason: "it has no weights of a \(role)")
         }
-        reader = try CheckpointReader(checkpoint)
+        (reader, folder) = (try CheckpointReader(checkpoint), checkpoint.folder)
         tensors = found.map { ($0.name, manifest.tensors[$0.stored]?.shape ?? []) }
         storedNames = Dictionary(uniqueKeysWithValues: found.map { ($0.name, $0.stored) })
         updates = manifest.metadata["updates.\(role)"] ?? ""
@@ -94,6 +95,7 @@ package struct WeightsExport: Sendable {
     func read(_ name: String, into value: Tensor) throws(CheckpointError) {
         guard let stored = storedNames[name] else { preconditionFailure("WeightsExport: no tensor \(name)") }
         try reader.read(TensorDestination(stored, value))
+        try value.checkIsFinite(name, in: folder)
     }
 
     /// Writes the file, whole or not at all, with numbers of 32 or 16 bits. Returns its length and hash.

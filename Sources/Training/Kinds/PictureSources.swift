@@ -75,7 +75,7 @@ extension PictureKind {
     private func openFile(_ path: String, side: Int) throws -> any ExampleSource {
         let (labels, network) = (configuration.data.labels, configuration.network)
         switch DataFormat(at: path) {
-        case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays, not pictures")
+        case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays or a table, not pictures")
         case .lmdb:
             let images = try LMDBImages(path: path, resolution: side, classes: modelClasses?.count ?? network.classes)
             return modelClasses == nil ? images : ClassCaptions(images)

@@ -79,7 +79,7 @@ package final class DistillationStage: TrainingStage {
         optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
         observed =
-            [.brightness, .dataBrightness, .brightnessSquare, .contrast, .dataContrast]
+            [.brightness, .dataBrightness, .brightnessSquare, .dataBrightnessSquare, .contrast, .dataContrast]
             + (configuration.matchingWeight > 0 ? [.criticError, .teacherError, .matchingGradient] : [])
             + (configuration.usesGAN ? [.ganGradient] : [])
         var owner = owner
@@ -147,8 +147,15 @@ package final class DistillationStage: TrainingStage {
                     pairs, weights.student,
                     weight: Float(configuration.regressionWeight), distance: regression.distance, gradient: gradient)
             }
-            let real = images.source.hasImages ? ImageStatistics(draws.realImages) : .latents
-            for metric in observed { metrics[metric.rawValue] = metric.value(result.observation, real: real) }
+            let (made, real): (ImageStatistics, ImageStatistics) =
+                if let arrays = images.source as? PreparedArrays {
+                    (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: arrays.sigmaData))
+                } else {
+                    (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
+                }
+            for metric in observed {
+                metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real)
+            }
             return metrics
         } else {
             let images = turns[microbatch]?.images ?? step.images(draws, weights)
@@ -187,14 +194,15 @@ package final class DistillationStage: TrainingStage {
 }
 
 extension StudentMetric {
-    /// The value of the metric at a student update. `real` belongs to as many real images. NaN if the update does not
+    /// The value of the metric at a student update. `made` belongs to the student's images, `real` to as many real ones. NaN if the update does not
     /// measure it.
-    fileprivate func value(_ observation: StudentObservation, real: ImageStatistics) -> Float {
+    fileprivate func value(_ observation: StudentObservation, made: ImageStatistics, real: ImageStatistics) -> Float {
         switch self {
-        case .brightness: observation.images.brightness
+        case .brightness: made.brightness
         case .dataBrightness: real.brightness
-        case .brightnessSquare: observation.images.brightnessSquare
-        case .contrast: observation.images.contrast
+        case .brightnessSquare: made.brightnessSquare
+        case .dataBrightnessSquare: real.brightnessSquare
+        case .contrast: made.contrast
         case .dataContrast: real.contrast
         case .criticError: observation.matching?.criticError ?? .nan
         case .teacherError: observation.matching?.teacherError ?? .nan

@@ -43,6 +43,7 @@ extension RunConfiguration {
             let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
             let storedName = file.storedName
             sha256 = try file.readAll(into: weights.named.map { TensorDestination(storedName($0), $1) })
+            for (name, value) in weights.named { try value.checkIsFinite(storedName(name), in: file.path) }
         } catch {
             throw .unusable(error)
         }

@@ -11,7 +11,7 @@ extension DatasetError: ErrorWithExitStatus {
         case .unwritable: .unavailable
         // The storage may be back at the next launch.
         case .readFailed: .unexpectedFailure
-        case .labelsNotNamed, .noArray: .badConfiguration
+        case .labelsNotNamed, .noArray, .severalArrays: .badConfiguration
         case .unknownKind, .truncated, .corrupt, .empty, .wrongColumnCount, .badValue, .notIDX, .truncatedFile,
             .corruptFile, .excess, .countsDiffer, .labelOutOfRange, .notTar, .notText, .noPictures, .noPrompts, .notCSV,
             .notJSON,
@@ -26,7 +26,7 @@ extension EvaluationError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus {
         switch self {
         case .tooFewSamples: .badConfiguration
-        case .featuresNotFinite: .unexpectedFailure
+        case .featuresNotFinite: .badData
         }
     }
 }
@@ -39,7 +39,7 @@ extension ModelFolderError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus {
         switch self {
         case .notModel, .notInCache, .missing, .noScheduler: .inputMissing
-        case .damaged, .notDownloaded, .noClass: .badData
+        case .damaged, .notFinite, .notDownloaded, .noClass: .badData
         case .mismatch, .unsupported, .pickled, .inParts, .otherForm: .badConfiguration
         }
     }

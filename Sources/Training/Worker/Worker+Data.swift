@@ -20,6 +20,7 @@ extension Worker {
         guard kind.isPrepared else { return source }
         let preparation = try kind.preparation(of: source)
         if let lead {
+            for note in preparation.notes { try lead.notice(note) }
             try preparation.begin()
             // Before a network has learnt from them, the settings may change.
             if !folder.hasSaved(.teacher) {

@@ -2,6 +2,7 @@ import DMDCommunication
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDModels
 import DMDRuns
 import DMDTensors
 
@@ -25,9 +26,9 @@ extension Worker {
     /// Tells people before a long training if a given teacher cannot be right. Only rank 0 tries it, before the first
     /// checkpoint of the distillation.
     func tryTeacher(_ teacher: FrozenTeacher, _ images: TrainingImages) throws {
-        guard let lead, images.source.hasImages,
-            try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty
-        else { return }
+        guard let lead, try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty else { return }
+        try configuration.teacher.model?.checkWeightsAreFinite()
+        guard images.source.hasImages else { return }
         let (seed, settings) = (configuration.run.seed, configuration.distil)
         let batch = settings.batch / settings.microbatches
         // A few images at two levels are enough to notice a gross fault.

@@ -99,7 +99,7 @@ package struct DataSurvey {
                 + Self.noteOnLength(of: survey.captions) + [size] + values.notes(levels, channels: 3),
             meanings: survey.pictures.indices.map { index in
                 let meaning = hasCaptions ? survey.captions[index] : survey.name(ofClass: survey.labels[index])
-                return Self.onOneLine(survey.pictures[index].name) + "\t" + Self.onOneLine(meaning)
+                return survey.pictures[index].name.onOneLine + "\t" + meaning.onOneLine
             },
             broken: broken,
             sheet: cells.isEmpty
@@ -107,12 +107,6 @@ package struct DataSurvey {
                 : ImageGrid(columns: Self.columns).draw(
                     cells.flatMap(\.0), labels: cells.map(\.1), rows: (cells.map(\.1).max() ?? 0) + 1,
                     height: Self.cell, width: Self.cell, channels: 3))
-    }
-
-    /// The text with signs in the place of characters that would do something to a terminal, such as `\n`.
-    private static func onOneLine(_ text: String) -> String {
-        text.unicodeScalars.map { $0.properties.generalCategory == .control ? $0.escaped(asASCII: true) : String($0) }
-            .joined()
     }
 
     /// Says which captions are too long for a network with the default settings.

@@ -100,22 +100,34 @@ struct CheckpointExportCommand: ParsableCommand {
     private func writeProgram(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
         let (student, kind) = try studentOfArrays(export, configuration)
         let isC = output.hasSuffix(".c")
+        if example != nil, student.needsDouble {
+            throw CommandFailure(
+                .usage, "--example is a file of float32, which cannot hold this student's numbers; leave it out")
+        }
         if isC {
             try checkIsNoProgram(output)
-            try student.writeC(to: output, about: kind.description(of: export))
+            try student.writeC(to: output, about: [kind.origin(of: export)])
         } else {
-            try student.writeONNX(to: output)
+            try student.writeONNX(to: output, about: [kind.origin(of: export)])
         }
         if let example {
             let conditions = try kind.someConditions(count: 100)
             try ArrayExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
         }
         print("\(output): student as \(isC ? "a C file" : "an ONNX model"), \(export.values.name) weights")
-        // The export itself needs no prepared data.
-        if let ranges = try? kind.conditionRanges().text {
-            StandardError.write(
-                "dmd2: the data have \(ranges); the student does not check that your conditions lie there\n")
+        if let ranges = ranges(export) {
+            StandardError.write("dmd2: \(ranges); for other conditions the student returns the status 1 or 2\n")
         }
+        if student.needsDouble {
+            let cure = isC ? "call the functions that end in _double" : "the model takes or returns float64"
+            StandardError.write("dmd2: float32 cannot hold the numbers of these data; \(cure)\n")
+        }
+    }
+
+    /// The conditions that the data have; nil if there are none, or if nobody knows them any more.
+    private func ranges(_ export: WeightsExport) -> String? {
+        let limits = export.description.transform?.conditionLimits.filter { $0.range != nil } ?? []
+        return limits.isEmpty ? nil : "the data have " + limits.map(\.text).listed(most: 4)
     }
 
     /// Throws if a C file is there that somebody has written, such as the program that is to call the student.
@@ -139,9 +151,17 @@ struct CheckpointExportCommand: ParsableCommand {
                 "--for par04: the example has one condition, the energy, and equal layers of equal cells from radius 0, as "
                     + "in the configuration electrons; for other data, leave --for out")
         }
-        try student.writeONNX(to: output, for: mesh)
+        let (energy, doubt) = try kind.checkForPar04(mesh)
+        try student.writeONNX(to: output, about: [kind.origin(of: export)], for: mesh)
         print("# \(output): student for Geant4's example Par04, \(export.values.name) weights")
-        print(mesh.macro(model: output, noiseCount: student.sigmas.count * student.network.imageChannels))
+        if let ranges = ranges(export).map({ "\($0), as MeV; Par04 does not keep to this range by itself" }) {
+            print("# \(ranges)")
+            StandardError.write("dmd2: \(doubt ?? ranges)\n")
+        }
+        print(
+            mesh.macro(
+                model: output, noiseCount: student.sigmas.count * student.network.imageChannels,
+                megaelectronvolts: energy))
     }
 
     private func studentOfArrays(

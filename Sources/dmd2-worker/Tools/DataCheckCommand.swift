@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCoordination
+import DMDDatasets
 import DMDFiles
 import DMDRuns
 import Foundation
@@ -8,14 +9,16 @@ import Foundation
 struct DataCheckCommand: ParsableCommand {
     static let configuration = ToolDescription.dataCheck.configuration(
         discussion: """
-            It reads pictures with captions or classes, lists of prompts, and files of arrays:
+            It reads pictures with captions or classes, lists of prompts, tables, and files of arrays:
 
               dmd2 data check pictures --sheet sheet.png
+              dmd2 data check events.csv
               dmd2 data check events.h5
               dmd2 data check events/*.npy
             """)
 
-    @Argument(help: "What data.source would name: a folder, or a .zip, .tar, .txt, .h5, .nc or .npy file, or several.")
+    @Argument(
+        help: "What data.source would name: a folder, or a .zip, .tar, .txt, .csv, .h5, .nc or .npy file, or several.")
     var paths: [String]
 
     @Option(help: "Write a picture (.png) that shows some of the pictures.")
@@ -29,7 +32,7 @@ struct DataCheckCommand: ParsableCommand {
     func run() throws {
         if let sheet { try AtomicFile.checkPlace(sheet) }
         let path = paths[0]
-        for path in paths where !path.contains("*") && !FileManager.default.fileExists(atPath: path) {
+        for path in paths where !ArrayFile.isPattern(path) && !FileManager.default.fileExists(atPath: path) {
             throw CommandFailure(.inputMissing, "\(path): no such file or folder")
         }
         var display = StepsDisplay()

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCoordination
+import DMDDatasets
 import DMDFiles
 import DMDKernels
 import DMDLibrary
@@ -26,8 +27,9 @@ struct SampleCommand: ParsableCommand {
 
               dmd2 sample ddpm-cifar10 --images 16 --output pictures.png
 
-            A student of arrays, such as showers, writes them to an HDF5 file like that of the data:
+            A student of a table or of arrays, such as showers, writes a file like that of the data:
 
+              dmd2 sample runs/table --examples 10000 --output events.csv
               dmd2 sample runs/showers --images 10000 --output showers.h5
               dmd2 sample runs/showers --images 1000 --conditions 65536 --output photons.h5
 
@@ -54,17 +56,21 @@ struct SampleCommand: ParsableCommand {
 
     @OptionGroup(title: "Stable Diffusion") var stableDiffusion: StableDiffusionOptions
 
-    @Option(help: "Number of images. Default: one for each prompt, or 100.")
+    @Option(
+        name: [.long, .customLong("examples")],
+        help: "Number of images or examples. Default: one for each prompt, 100 images, or 1,000 examples.")
     var images: Int?
 
     @Option(help: "Labels to draw in turn, such as 3,5. Default: all.")
     var labels: NumberList<Int>?
 
-    @Option(help: "Conditions of each array, such as 65536 or 65536,0.3. Default: those of some of the data.")
-    var conditions: NumberList<Float>?
+    @Option(
+        help:
+            "Conditions of each example, in the order of data.conditions, such as 65536 or gamma,-0.3. Default: those of some of the data."
+    )
+    var conditions: NumberList<String>?
 
-    // Unconditional, so that --seed -1 is reported as a wrong seed and not as an unknown option.
-    @Option(parsing: .unconditional, help: "Seed of the noise. Default: 0, or for labels the seed of the run.")
+    @Option(help: "Seed of the noise. Default: 0, or for labels the seed of the run.")
     var seed: UInt64?
 
     @Option(
@@ -82,32 +88,33 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         help: """
-            The file to write: one picture (.png), a page for each picture (.tif), numbers for labels (.safetensors), or arrays \
-            (.h5). A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
+            The file to write: one picture (.png), a page for each picture (.tif), numbers for labels (.safetensors), or arrays and tables \
+            (.h5, .csv, .tsv, .csv.gz, .npy, .npz). A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
             """)
     var output: String?
 
     private var format: SampleFormat? { output.flatMap { SampleFormat($0) } }
 
     /// The file to write. Without `--output` it is a new one in this folder, named after what it shows.
-    private func outputPath(of subject: String, as format: SampleFormat = .png) throws -> String {
+    private func outputPath(of subject: String, ending: String = "png") throws -> String {
         if let output { return output }
-        let path = NewFileName(subject, ending: format.rawValue).path
+        let path = NewFileName(subject, ending: ending).path
         try AtomicFile.checkPlace(path)
         return path
     }
 
     func validate() throws {
-        if let output, conditions != nil, format != .h5 {
+        if let output, conditions != nil, format != .table {
             throw ValidationError(
-                "--conditions go with a student of arrays, which writes .h5 files, not \(output); "
-                    + "end --output in .h5, or leave them out")
+                "--conditions go with a student of arrays, which writes .h5 files or tables, not \(output); "
+                    + "end --output in .h5 or .csv, or leave them out")
         }
         if let images, !(1...10_000_000).contains(images) {
             throw ValidationError("--images \(images) is outside 1 to 10000000")
         }
         if let output, format == nil {
-            throw ValidationError("--output \(output) does not end in .png, .tif, .safetensors, .h5 or /")
+            throw ValidationError(
+                "--output \(output) does not end in .png, .tif, .safetensors, .h5, .csv, .tsv, .npy, .npz or /")
         }
         if prompts.areGiven {
             if labels != nil { throw ValidationError("--labels and --prompt do not go together; leave one out") }
@@ -158,8 +165,8 @@ struct SampleCommand: ParsableCommand {
         guard configuration.network.textChannels == 0 else {
             throw CommandFailure(.usage, "\(folder.path) draws captions, not labels: add --prompt \"...\"")
         }
-        if configuration.kind is ArrayKind { return try writeArrays(folder, configuration) }
-        if format == .h5 { throw CommandFailure(.usage, "\(folder.path) draws images, not arrays; use .png") }
+        if let kind = configuration.kind as? ArrayKind { return try writeArrays(folder, kind) }
+        if format == .table { throw CommandFailure(.usage, "\(folder.path) draws images, not arrays; use .png") }
         let classes = configuration.network.classes
         let asked = labels?.values ?? Array(0..<classes)
         if let label = asked.first(where: { !(0..<classes).contains($0) }) {
@@ -180,7 +187,7 @@ struct SampleCommand: ParsableCommand {
         case .png, nil: try AtomicFile.write(PNGFile.encode(samples.picture), to: output)
         case .folder: try samples.writePictures(toFolder: output)
         case .tif: try samples.writeTIFF(to: output)
-        case .safetensors, .h5: try samples.writeTensors(to: output)
+        case .safetensors, .table: try samples.writeTensors(to: output)
         }
         let calls = samples.networkCalls
         print("\(output): \(count) images of \(folder.path), \(counted(calls, "network call")) each")
@@ -225,11 +232,13 @@ struct SampleCommand: ParsableCommand {
         return try RunSampler(givenTeacherOf: configuration)
     }
 
-    private func writeArrays(_ folder: RunFolder, _ configuration: RunConfiguration) throws {
-        guard output == nil || format == .h5, labels == nil else {
-            throw CommandFailure(.usage, "\(folder.path) makes arrays: end --output in .h5, and leave --labels out")
+    private func writeArrays(_ folder: RunFolder, _ kind: ArrayKind) throws {
+        let configuration = kind.configuration
+        guard output == nil || format == .table, labels == nil else {
+            throw CommandFailure(
+                .usage, "\(folder.path) makes arrays: end --output in .\(kind.sampleEnding), and leave --labels out")
         }
-        let output = try outputPath(of: configuration.run.name, as: .h5)
+        let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
         try configuration.checkIsNoInput(output)
         ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
         let count = images ?? 1000
@@ -240,10 +249,7 @@ struct SampleCommand: ParsableCommand {
         ) { display.show("examples", step: $0, of: count) }
         display.finish()
         try samples.write(to: output)
-        // With given conditions, a run can draw without its prepared data.
-        if let conditions, let ranges = try? (configuration.kind as? ArrayKind)?.conditionRanges(),
-            let doubt = ranges.doubt(about: conditions.values)
-        {
+        if let doubt = samples.doubt {
             StandardError.write("dmd2: \(doubt); check the unit, since these examples are extrapolated\n")
         }
         print(
@@ -328,12 +334,14 @@ struct SampleCommand: ParsableCommand {
 
 /// How samples are written. The end of the path tells.
 private enum SampleFormat: String {
-    case png, tif, safetensors, h5
+    case png, tif, safetensors
+    /// Arrays or a table: see ``TableFile``.
+    case table = "h5"
     case folder = "/"
 
     init?(_ path: String) {
         let ending = path.hasSuffix("/") ? "/" : (path as NSString).pathExtension
-        self.init(rawValue: ["hdf5": "h5", "tiff": "tif"][ending] ?? ending)
+        self.init(rawValue: TableFile.canWrite(path) ? "h5" : ending == "tiff" ? "tif" : ending)
     }
 }
 

@@ -68,10 +68,10 @@ struct DataCheckTests {
 
     @Test("Arrays with values of many magnitudes need a logarithm")
     func arrays() {
-        func outcome(_ sample: [Float], isLinear: Bool = true) -> Finding.Outcome {
+        func outcome(_ sample: [Double], isLinear: Bool = true) -> Finding.Outcome {
             DataCheck.arrays("10 examples", sample: sample, isLinear: isLinear).outcome
         }
-        let energies: [Float] = [0, 1, 2, 3, 5000]
+        let energies: [Double] = [0, 1, 2, 3, 5000]
         #expect(outcome(energies) == .warning)
         #expect(outcome(energies, isLinear: false) == .ok)
         #expect(outcome([0, 1, 2, 3, 50]) == .ok && outcome([-1, 1, 5000]) == .ok && outcome([]) == .ok)

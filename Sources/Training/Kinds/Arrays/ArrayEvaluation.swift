@@ -3,8 +3,10 @@ package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
+import DMDLibrary
 import DMDModels
 import DMDRuns
+import DMDTensors
 
 extension ArrayKind {
     package func evaluatedCount(of examples: any ExampleSource) -> Int {
@@ -22,67 +24,73 @@ extension ArrayKind {
         return (monotonicSeconds() - start) * Double(3 * ChallengeMeasures.epochs * count) / Double(rows.count)
     }
 
-    /// Compares the examples of teacher and student with data that no network has learnt. Both get the conditions of
-    /// these data. The result has a certificate for each of them.
+    /// Compares the examples of teacher and student with those of the data's files that no network has learnt. Both get the
+    /// conditions of these data. The result has a certificate for each of them.
     package func evaluate(_ stage: EvaluationStage) throws {
-        let settings = configuration.evaluate
-        let source = try open()
-        let transform = try savedTransform()
-        let files = files(transform, count: source.count)
-        let split = split(count: source.count)
-        let count = min(settings.images, split.heldOut.count)
-        func prepared(_ members: [Int]) throws -> (examples: LabelledImages, conditions: [[Float]]) {
-            try PreparedArrays(files, transform, members: SampleSheet.spread(members, count: count))
-                .examplesWithConditions(Array(0..<count))
-        }
-        let (heldOut, conditions) = try prepared(split.heldOut)
-        let drawn = try stage.draw(
-            Condition(labels: heldOut.labels.map { _ in nil }, numbers: heldOut.numbers), width: transform.width)
-
-        // A rank describes only the sets that its own tests need.
-        let observables = try observables(of: source)
-        func decoded(_ values: [Float], _ conditions: [[Float]]) -> [[Float]] {
-            conditions.enumerated().map { index, conditions in
-                transform.decoded(
-                    Array(values[index * transform.width..<(index + 1) * transform.width]), conditions: conditions,
-                    sigmaData: Float(configuration.network.sigmaData))
+        let (source, prepared, seed) = (try openOriginals(), try preparedExamples(), configuration.run.seed)
+        let (transform, split) = (prepared.transform, self.split(count: source.count))
+        let count = min(configuration.evaluate.images, split.heldOut.count)
+        func real(_ members: [Int]) throws -> [ArrayData.Row] {
+            try source.rows(SampleSheet.spread(members, count: count)).map {
+                (transform.inDetectorOrder($0.values), $0.conditions)
             }
         }
+        let (heldOut, learnt) = (try real(split.heldOut), try real(split.training))
+        let conditions = heldOut.map(\.conditions)
+        let drawn = try stage.draw(transform.condition(conditions), width: transform.width)
+        func decoded(_ numbers: [Float]) throws -> [ArrayData.Row] {
+            zip(try transform.examples(numbers, conditions: conditions[...], sigmaData: sigmaData), conditions)
+                .map { (transform.inDetectorOrder($0), $1) }
+        }
+        let made = (teacher: try decoded(drawn.teacher), student: try decoded(drawn.student))
+
+        let observables = try self.observables(of: source)
+        let firstCondition = fields(of: transform).conditions.columns.first
+        let units = {
+            let values = heldOut.map(observables.values)
+            return observables.names.enumerated().map { place, name in
+                ObservableUnit(name, values: values.map { $0[place] })
+            }
+        }()
+        let conditionUnit = firstCondition.map { ObservableUnit($0.name.onOneLine, values: conditions.map { $0[0] }) }
+        func observed(_ rows: [ArrayData.Row], of origin: String) throws -> ObservedExamples {
+            let values = rows.map { zip(units, observables.values($0)).map { $0($1) } }
+            for (example, row) in values.enumerated() {
+                guard let place = row.firstIndex(where: { !$0.isFinite }) else { continue }
+                throw NotFinite(
+                    "\(units[place].name) in the evaluation's example \(example) of \(origin)",
+                    cure: "take another unit for the data")
+            }
+            return ObservedExamples(
+                observables: values,
+                conditions: rows.map { row in conditionUnit.map { [$0(row.conditions[0])] } ?? [] },
+                encodedConditions: rows.map { transform.encoded(conditions: $0.conditions) })
+        }
+        let (data, others) = (try observed(heldOut, of: "the data"), try observed(learnt, of: "the data"))
+        let (teacher, student) = (
+            try observed(made.teacher, of: "the teacher"), try observed(made.student, of: "the student")
+        )
+
+        // A rank describes only the showers that its own tests need.
         let calorimeter = try configuration.data.openCalorimeter()
-        lazy var comparison = calorimeter.map {
-            ShowerComparison(
-                $0, data: decoded(heldOut.pixels, conditions), energies: conditions.map { $0[0] },
-                seed: configuration.run.seed)
-        }
-        func observed(_ values: [Float], _ conditions: [[Float]]) -> ObservedExamples {
-            ObservedExamples(
-                observables: zip(decoded(values, conditions), conditions).map(observables.values),
-                conditions: conditions, encodedConditions: conditions.map(transform.encoded(conditions:)))
-        }
-        func showers(_ values: [Float], _ conditions: [[Float]]) -> ShowerComparison.Showers? {
-            comparison?.showers(decoded(values, conditions), energies: conditions.map { $0[0] })
-        }
-        let (learnt, seed) = (try prepared(split.training), configuration.run.seed)
-        lazy var data = observed(heldOut.pixels, conditions)
-        lazy var others = observed(learnt.examples.pixels, learnt.conditions)
-        lazy var teacher = observed(drawn.teacher, conditions)
-        lazy var student = observed(drawn.student, conditions)
-        lazy var teacherShowers = showers(drawn.teacher, conditions)
-        lazy var studentShowers = showers(drawn.student, conditions)
-        let needs = needs(observables)
-        lazy var real =
+        lazy var comparison = calorimeter.map { ShowerComparison($0, data: heldOut, seed: seed) }
+        lazy var teacherShowers = comparison?.showers(made.teacher)
+        lazy var studentShowers = comparison?.showers(made.student)
+        let needs = self.needs(observables)
+        lazy var realExamples =
             count < needs.classifier
             ? nil
             : RealExamples(
-                data: data, others: others, names: observables.names,
-                conditionNames: configuration.data.conditionNames, seed: seed)
+                data: data, others: others, names: units.map(\.name),
+                conditionNames: conditionUnit.map { [$0.name] } ?? [],
+                conditionWords: firstCondition?.field.words, seed: seed)
         func distance(_ examples: ObservedExamples) throws -> Double? {
             count < needs.distance ? nil : try examples.frechetDistance(to: data)
         }
         func measure(_ examples: ObservedExamples, networkCalls: Int) throws -> ArrayResult.Generator {
             .init(
                 networkCalls: networkCalls, frechetDistance: try distance(examples),
-                certificate: real?.certificate(of: examples))
+                certificate: realExamples?.certificate(of: examples))
         }
         func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ChallengeFigures? {
             count < ShowerComparison.fewestShowers ? nil : try showers().flatMap { try comparison?.figures(of: $0) }
@@ -95,17 +103,24 @@ extension ArrayKind {
             both: ranks.test(2) {
                 count < needs.classifier
                     ? nil : TwoSampleClassifier.separability(teacher.rows, student.rows, seed: seed)
+            },
+            copies: try ranks.test(3) {
+                try self.copies(among: [drawn.teacher, drawn.student], count: count, prepared, split)
             }
         )
         let challenge = [
             ("teacher", try ranks.test(0) { try figures(teacherShowers) }),
             ("student", try ranks.test(1) { try figures(studentShowers) }),
-            ("other_data", try ranks.test(2) { try figures(showers(learnt.examples.pixels, learnt.conditions)) }),
+            ("other_data", try ranks.test(2) { try figures(comparison?.showers(learnt)) }),
         ]
         var result = ArrayResult(
             teacher: try tests.teacher.get(), student: try tests.student.get(),
             frechetDistanceOfData: try tests.others.get(), studentAgainstTeacher: try tests.both.get(),
-            examples: count, seed: seed, note: noteOnFigures(observables, count: source.count) ?? "")
+            examples: count, seed: seed,
+            note: [noteOnFigures(observables, count: source.count), source is KeptArrays ? Self.noteOnKeptData : nil]
+                .compactMap(\.self).joined(separator: " "))
+        let copies = try tests.copies.get()
+        (result.teacher.copies, result.student.copies) = (copies[0], copies[1])
         let found = try challenge.compactMap { name, test in try test.get().map { (name, $0) } }
         if !found.isEmpty { result.challenge = Dictionary(uniqueKeysWithValues: found) }
         guard stage.isLead else { return }
@@ -116,18 +131,45 @@ extension ArrayKind {
         }
         try stage.finish(
             result,
-            histograms: observables.names.indices.map { index in
+            histograms: units.indices.prefix(Self.mostHistograms).map { index in
                 histogram(
-                    observables.names[index],
+                    units[index].name,
                     [("data", data), ("teacher", teacher), ("student", student)].map { name, examples in
                         (name, examples.observables.map { $0[index] })
                     })
             })
     }
 
+    private static let mostHistograms = 100
+    private static let noteOnKeptData =
+        "The data's files are gone, so the real examples are those that the transform gives back from the prepared ones."
+
+    /// Looks for training examples among up to 1,000 of each set's `count` drawn ones, in the numbers that the networks learn.
+    private func copies(among sets: [[Float]], count: Int, _ prepared: PreparedArrays, _ split: HeldOutSplit) throws
+        -> [Copies]
+    {
+        let (width, count) = (prepared.channels, min(count, 1000))
+        func examples(_ indices: [Int]) throws -> Tensor {
+            Tensor(try prepared.rows(indices, places: 0..<width), Shape(indices.count, width))
+        }
+        let searched =
+            try sets.map { Tensor(Array($0.prefix(count * width)), Shape(count, width)) }
+            + [examples(SampleSheet.spread(split.heldOut, count: count))]
+        var searches = searched.map(NearestExamples.init)
+        // A network that has learnt more examples than these has no room to remember them.
+        let training = SampleSheet.spread(
+            split.training, count: min(split.training.count, 50_000, max(1000, (1 << 26) / width)))
+        for batch in training.indices.batches(ofRowsOf: max(width, count)) {
+            let learnt = try examples(Array(training[batch]))
+            for index in searches.indices { searches[index].add(training: learnt) }
+        }
+        return searches.dropLast().map { Copies($0, heldOut: searches[sets.count]) }
+    }
+
     private func observables(of arrays: any ExampleSource) throws -> ArrayObservables {
         ArrayObservables(
-            try configuration.data.openCalorimeter(), width: arrays.elementCount,
+            try configuration.data.openCalorimeter(),
+            fields: try (arrays as? ArrayExamples)?.arrays.valueFields ?? fields(of: savedTransform()).values,
             sizes: configuration.network.arraySizes)
     }
 
@@ -169,7 +211,7 @@ private func histogram(_ title: String, _ sets: [(name: String, values: [Float])
         series: sets.map { name, values in
             var counts = [Int](repeating: 0, count: binCount)
             for value in values where value >= low && value <= high {
-                counts[min(binCount - 1, Int((value - low) / width))] += 1
+                counts[Int(min(Float(binCount - 1), (value - low) / width))] += 1
             }
             return .init(
                 name: name,
@@ -177,55 +219,4 @@ private func histogram(_ title: String, _ sets: [(name: String, values: [Float])
                     (x: Double(low + (Float(bin) + 0.5) * width), y: Double(count) / Double(values.count))
                 })
         })
-}
-
-/// The numbers by which the evaluation judges an example of an array.
-///
-/// For a calorimeter, they are those of ``ShowerObservables``. For other arrays, they are the values themselves. If an
-/// example has more than 40 values, they are the sum of all, and the sums of 16 parts. An array that a U-Net reads has two
-/// more for each of its first 8 channels: how much the values vary, and how much neighbours in a row differ.
-struct ArrayObservables {
-    let names: [String]
-    private let showers: ShowerObservables?
-    private let parts: [Range<Int>]
-    private let channels: [Range<Int>]
-    private let rowLength: Int
-
-    private static let mostValues = 40, partCount = 16, mostChannels = 8
-
-    /// `sizes` are those of a U-Net's arrays, and otherwise empty.
-    init(_ calorimeter: Calorimeter?, width: Int, sizes: [Int]) {
-        let showers = calorimeter.map(ShowerObservables.init)
-        let parts =
-            width <= Self.mostValues
-            ? (0..<width).map { $0..<$0 + 1 }
-            : [0..<width] + (0..<Self.partCount).map { $0 * width / Self.partCount..<($0 + 1) * width / Self.partCount }
-        let size = sizes.suffix(2).reduce(1, *)
-        let channels =
-            sizes.isEmpty ? [] : (0..<min(Self.mostChannels, width / size)).map { $0 * size..<($0 + 1) * size }
-        names =
-            showers?.names
-            ?? parts.map {
-                $0.count == 1 ? "value \($0.lowerBound)" : "sum of values \($0.lowerBound) to \($0.upperBound - 1)"
-            }
-            + channels.indices.flatMap {
-                ["deviation in channel \($0)", "difference between neighbours in channel \($0)"]
-            }
-        (self.showers, self.parts, self.channels, rowLength) = (showers, parts, channels, sizes.last ?? 1)
-    }
-
-    /// Returns the observables of an example. Its values and conditions are in the units of the data.
-    func values(_ example: [Float], conditions: [Float]) -> [Float] {
-        if let showers { return showers.values(cells: example[...], incidentEnergy: conditions[0]) }
-        return parts.map { example[$0].reduce(0, +) } + channels.flatMap { variation(example[$0]) }
-    }
-
-    /// The standard deviation of some values, and the mean difference between neighbours in a row.
-    private func variation(_ values: ArraySlice<Float>) -> [Float] {
-        let mean = values.reduce(0) { $0 + Double($1) } / Double(values.count)
-        let variance = values.reduce(0) { $0 + (Double($1) - mean) * (Double($1) - mean) } / Double(values.count)
-        let pairs = zip(values, values.dropFirst()).enumerated().filter { !($0.offset + 1).isMultiple(of: rowLength) }
-        let difference = pairs.reduce(0) { $0 + abs($1.element.0 - $1.element.1) }
-        return [Float(variance.squareRoot()), difference / Float(max(1, pairs.count))]
-    }
 }

@@ -12,6 +12,7 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
         /// The Fréchet distance of the observables to those of held-out data; lower is better.
         @OrNull package var frechetDistance: Double?
         @OrNull package var certificate: Certificate?
+        package var copies: Copies?
 
         package init(networkCalls: Int, frechetDistance: Double?, certificate: Certificate?) {
             (self.networkCalls, self.frechetDistance, self.certificate) = (networkCalls, frechetDistance, certificate)
@@ -20,11 +21,11 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
         private enum CodingKeys: String, CodingKey {
             case networkCalls = "network_calls"
             case frechetDistance = "frechet_distance"
-            case certificate
+            case certificate, copies
         }
     }
 
-    package let teacher: Generator, student: Generator
+    package var teacher: Generator, student: Generator
     /// The Fréchet distance between two sets of real examples: the value that chance alone gives.
     @OrNull package var frechetDistanceOfData: Double?
     /// How well a classifier tells the student's examples from the teacher's.
@@ -71,7 +72,7 @@ extension ArrayResult {
                 share(generator.certificate?.separability.auc),
             ] + (challenge?[name]?.cells ?? [])
         }
-        return EvaluationSummary(
+        var summary = EvaluationSummary(
             table: [
                 ["", "network calls", "Fréchet distance", "AUC"] + (challenge == nil ? [] : ChallengeFigures.titles),
                 ["other data", "", figure(frechetDistanceOfData), share(student.certificate?.noiseFloor.auc)]
@@ -79,5 +80,8 @@ extension ArrayResult {
                 row("teacher", teacher),
                 row("student", student),
             ], findings: student.certificate?.findings(on: "example") ?? [], note: note)
+        if let copies = student.copies { summary.remarks.append(copies.finding(on: "student")) }
+        if let copies = teacher.copies, copies.areFound { summary.remarks.append(copies.finding(on: "teacher")) }
+        return summary
     }
 }

@@ -5,62 +5,66 @@ package import DMDLibrary
 import DMDModels
 import DMDTensors
 
-/// Arrays of a run's student or teacher, in the units and the layout of the data.
+/// Arrays or a table of a run's student or teacher, in the units and the layout of the data.
 package struct SampledArrays {
     /// Network calls for one example.
     package let networkCalls: Int
-    private let transform: ArrayTransform
-    private let names: (values: String, conditions: [String])
-    private let examples: [[Float]], conditions: [[Float]]
+    /// Says that the given conditions lie outside the data; nil if they do not.
+    package let doubt: String?
+    private let table: TableFile
 
-    /// Makes examples. All have the given conditions. If there are none, they have those of some of the data.
+    /// Makes examples. All have the given conditions: numbers, or words of classes. If there are none, they have those of some of
+    /// the data.
     ///
-    /// Throws: if the run has not prepared its data, if its files cannot be read, or if the conditions do not fit.
+    /// Throws: if the run has not prepared its data, if its files cannot be read, if the conditions do not fit, or if an example is
+    /// not finite.
     package init(
-        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions given: [Float]? = nil,
-        seed: UInt64,
-        report: (Int) -> Void = { _ in }
+        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions texts: [String]? = nil,
+        seed: UInt64, report: (Int) -> Void = { _ in }
     ) throws {
         let kind = ArrayKind(configuration)
-        let transform = try kind.savedTransform()
+        let transform = try kind.transform() ?? kind.savedTransform()
+        let given = try texts.map(transform.conditions(named:))
         let conditions =
-            try given.map { [[Float]](repeating: $0, count: count) }
-            ?? kind.someConditions(count: count, seed: seed)
-        var examples: [[Float]] = []
-        sampler.forEachBatch(of: try transform.condition(conditions), seed: seed) { range, rows in
-            examples += range.map { index in
-                let row = index - range.lowerBound
-                return transform.decoded(
-                    rows.samples(row..<row + 1).elements, conditions: conditions[index],
-                    sigmaData: Float(configuration.network.sigmaData))
-            }
+            try given.map { [[Double]](repeating: $0, count: count) } ?? kind.someConditions(count: count, seed: seed)
+        var examples: [Double] = []
+        try sampler.forEachBatch(of: transform.condition(conditions), seed: seed) { range, rows in
+            examples += try transform.examples(rows.elements, conditions: conditions[range], sigmaData: kind.sigmaData)
+                .joined()
             report(range.upperBound)
         }
-        (self.transform, self.conditions, self.examples) = (transform, conditions, examples)
-        networkCalls = sampler.networkCalls
-        // npy files have no names for their arrays.
-        let values = configuration.data.values
-        names = (values.isEmpty ? "examples" : values, configuration.data.conditionNames)
-    }
-
-    /// Writes an HDF5 file with the arrays that the data have, whole or not at all.
-    package func write(to path: String) throws(CheckpointError) {
-        var first = 0
-        let conditionArrays = zip(names.conditions, transform.conditionWidths).map { name, width in
-            defer { first += width }
-            return (name, [conditions.count, width], conditions.map { $0[first..<first + width] })
-        }
-        let arrays = [(names.values, [examples.count] + transform.sizes, examples.map { $0[...] })] + conditionArrays
-        try AtomicFile.replace(path) { temporary throws(CheckpointError) in
-            do {
-                try HDF5Array.write(
-                    to: temporary,
-                    arrays.map { name, sizes, rows in (name: name, sizes: sizes, rows: { rows[$0].flatMap { $0 } }) })
-            } catch {
-                throw .system(operation: "write", path: path, reason: "HDF5 refuses")
+        (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt))
+        let (fields, form) = (kind.fields(of: transform), kind.savedSource?.form)
+        func columns(_ fields: [Field], _ numbers: [Double], adjusting: (Field) -> Field) -> [TableFile.Column] {
+            let width = fields.width
+            return zip(fields, fields.ranges).map { field, places in
+                TableFile.Column(adjusting(field)) { rows in
+                    rows.flatMap { numbers[$0 * width + places.lowerBound..<$0 * width + places.upperBound] }
+                }
             }
         }
+        let hasCurves = if case .columns = transform.scaling { true } else { false }
+        let values = columns(fields.values, examples) {
+            Field(name: $0.name, sizes: $0.sizes, kind: hasCurves ? $0.kind : .float32, words: $0.words)
+        }
+        let known = columns(fields.conditions, Array(conditions.joined())) { field in
+            // Beside a single array, each array of conditions has two dimensions, as the CaloChallenge's.
+            let sizes = form == nil && field.words == nil ? [field.width] : field.sizes
+            let own = zip(fields.conditions.columns, given ?? []).filter { $0.0.field == field }.map(\.1)
+            return Field(
+                name: field.name, sizes: sizes, kind: own.allSatisfy(field.kind.holds) ? field.kind : .float64,
+                words: field.words)
+        }
+        table = TableFile(values + known, count: count, form: form)
     }
+
+    /// Writes the file, whole or not at all, in the format of its extension.
+    package func write(to path: String) throws(CheckpointError) { try table.write(to: path) }
+}
+
+extension ArrayKind {
+    /// The extension of a file of samples that is like the data's.
+    package var sampleEnding: String { savedSource?.form?.ending ?? "h5" }
 }
 
 /// Conditions, noise and the examples that a student of arrays makes from them. They are a test for its ONNX model.
@@ -70,8 +74,9 @@ package struct SampledArrays {
 package struct ArrayExample {
     private let tensors: [(name: String, value: Tensor)]
 
-    /// `conditions` has a row for each example.
-    package init(_ student: Student, conditions: [[Float]], seed: UInt64) throws(DMDError) {
+    /// `conditions` has a row for each example. Throws: if float32 cannot hold the student's numbers.
+    package init(_ student: Student, conditions wide: [[Double]], seed: UInt64) throws(DMDError) {
+        let conditions = wide.map { $0.map { Float($0) } }
         let examples = try student.examples(conditions: conditions, seed: seed)
         func matrix(_ rows: [[Float]]) -> Tensor { Tensor(Array(rows.joined()), Shape(rows.count, rows[0].count)) }
         let noise = student.sigmas.indices.map { call in

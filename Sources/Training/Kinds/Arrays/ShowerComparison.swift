@@ -56,11 +56,13 @@ struct ShowerComparison {
     private let seed: UInt64
     private var data = Showers(cells: [], features: [], histograms: [])
 
-    init(_ calorimeter: Calorimeter, data: [[Float]], energies: [Float], seed: UInt64) {
+    init(_ calorimeter: Calorimeter, data rows: [ArrayData.Row], seed: UInt64) {
         (observables, self.calorimeter, self.seed) = (ShowerObservables(calorimeter), calorimeter, seed)
+        let data = Self.cells(of: rows, in: calorimeter)
         let moments = data.map { [observables] in observables.moments(cells: $0[...]) }
         let hits = data.lazy.joined().filter { $0 > 0 }
-        let (least, most) = (Double(hits.min() ?? 1), Double(hits.max() ?? 1))
+        let least = Double(calorimeter.challengeThreshold ?? hits.min() ?? 1)
+        let most = max(least, Double(hits.max() ?? 1))
         quantities =
             [
                 Quantity(title: "visible energy / incident energy", layer: nil, edges: Self.edges(0.5, 1.5)) {
@@ -74,7 +76,13 @@ struct ShowerComparison {
                 Self.quantities(
                     of: layer, at: place, energies: least...max(least, moments.map { $0[place].energy }.max() ?? 0))
             }
-        self.data = showers(data, energies: energies)
+        self.data = showers(rows)
+    }
+
+    /// In its own detectors, the challenge empties the cells below a threshold first.
+    private static func cells(of showers: [ArrayData.Row], in calorimeter: Calorimeter) -> [[Float]] {
+        let threshold = calorimeter.challengeThreshold ?? -.infinity
+        return showers.map { $0.values.map { Float($0) < threshold ? 0 : Float($0) } }
     }
 
     /// The ranges are the challenge's for its small cells, for ATLAS's electromagnetic layers, and for the hadronic ones.
@@ -113,7 +121,8 @@ struct ShowerComparison {
         edges(log(low) - 1e-6, log(high) + 1e-6, count: count).map(exp)
     }
 
-    func showers(_ showers: [[Float]], energies: [Float]) -> Showers {
+    func showers(_ rows: [ArrayData.Row]) -> Showers {
+        let (showers, energies) = (Self.cells(of: rows, in: calorimeter), rows.map { Float($0.conditions[0]) })
         let moments = showers.map { observables.moments(cells: $0[...]) }
         return Showers(
             cells: zip(showers, energies).map { cells, energy in [log10(energy)] + cells.map { $0 / energy } },

@@ -1,0 +1,121 @@
+import DMDFiles
+import Foundation
+import Glibc
+
+/// The order of several files.
+package enum FileOrder: Sendable {
+    /// Numbers in names count as numbers: `event_2` comes before `event_10`.
+    case numbers
+    /// By the characters alone. Runs that began with this order keep it.
+    case characters
+
+    func sorted(_ paths: [String]) -> [String] {
+        guard self == .numbers else { return paths.sorted() }
+        // A run of digits is compared by its length without leading zeros first.
+        let keys = paths.map { path in
+            path.replacing(/0*([0-9]+)/) { "0\(Character(Unicode.Scalar(UInt8(min(255, $0.1.count)))))\($0.1)" }
+        }
+        return zip(keys, paths).sorted(by: <).map(\.1)
+    }
+}
+
+extension ArrayFile {
+    /// True for a path with `*`, `?` or `[…]` that is not itself the name of a file.
+    package static func isPattern(_ path: String) -> Bool {
+        path.contains(where: "*?[".contains) && !FileManager.default.fileExists(atPath: path)
+    }
+
+    /// The files that a path names: itself, those of a folder, or those that match it as in a shell.
+    ///
+    /// Throws: if there is none.
+    package static func files(at path: String, order: FileOrder = .numbers) throws(DatasetError) -> [String] {
+        if isPattern(path) {
+            let found = matches(of: path).flatMap { DataFile.isFolder($0) ? files(in: $0) : [$0] }
+            guard !found.isEmpty else { throw .unreadable(path: path, reason: "no file has such a name") }
+            return order.sorted(found)
+        }
+        guard DataFile.isFolder(path) else { return [path] }
+        let found = files(in: path)
+        guard found.isEmpty else { return order.sorted(found) }
+        let pattern = (path as NSString).appendingPathComponent("*")
+        guard let inner = matches(of: pattern).lazy.flatMap(files(in:)).first else {
+            throw .unreadable(path: path, reason: "the folder has no files of arrays")
+        }
+        throw .unusable(
+            source: path,
+            problem:
+                "its arrays are in folders; name them with a pattern, such as '\(pattern)/*.\(FileExtension.of(inner))'"
+        )
+    }
+
+    static func matches(of pattern: String) -> [String] {
+        let folder = pattern.folderOfPattern
+        let escaped = folder.replacing(/[*?\[\\]/) { "\\\($0.0)" } + pattern.dropFirst(folder.count)
+        var found = glob_t()
+        defer { globfree(&found) }
+        guard glob(escaped, GLOB_NOSORT, nil, &found) == 0 else { return [] }
+        return (0..<Int(found.gl_pathc)).compactMap { found.gl_pathv[$0].map { String(cString: $0) } }
+    }
+
+    /// The arrays of a folder. Tables of text count only if it has no others, since they often describe those.
+    private static func files(in folder: String) -> [String] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        let named = names.filter { isNamed($0) && !FileListing.isSystemFile($0) }
+        let binary = named.filter { !isNamedAsText($0) }
+        return (binary.isEmpty ? named : binary).map { folder + (folder.hasSuffix("/") ? "" : "/") + $0 }
+    }
+
+    /// True for folders with files of arrays, or with such folders, and with neither pictures nor archives.
+    static func areIn(_ path: String, depth: Int = 2) -> Bool {
+        guard depth > 0, let stream = opendir(path) else { return false }
+        defer { closedir(stream) }
+        var (areFound, folderCount) = (false, 0)
+        while let entry = readdir(stream) {
+            let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(field: $0) }
+            if name == "." || FileListing.isSystemFile(name) { continue }
+            if FileExtension.isPicture(name) || ["tar", "zip", "mdb"].contains(FileExtension.of(name)) { return false }
+            let isFolder =
+                [Int(DT_DIR), Int(DT_LNK), Int(DT_UNKNOWN)].contains(Int(entry.pointee.d_type))
+                && !isNamed(name) && DataFile.isFolder(path + "/" + name)
+            if isFolder {
+                folderCount += 1
+                if folderCount <= 20, !areIn(path + "/" + name, depth: depth - 1) { return false }
+            }
+            areFound = areFound || isFolder || isNamed(name)
+        }
+        return areFound
+    }
+
+    /// Throws: if two series of as many files are numbered differently, so that their order would pair the wrong ones.
+    static func checkNumbers(of files: [String], _ others: [String]) throws(DatasetError) {
+        /// The number of each file: the last one in the paths that differs between all of them.
+        func numbers(_ paths: [String]) -> [Int]? {
+            let all = paths.map { $0.matches(of: /[0-9]+/).map { Int($0.0) ?? 0 } }
+            guard all.allSatisfy({ $0.count == all[0].count }) else { return nil }
+            return all[0].indices.reversed().lazy.map { place in all.map { $0[place] } }.first {
+                Set($0).count == $0.count
+            }
+        }
+        guard files.count == others.count, files.count > 1, let own = numbers(files), let theirs = numbers(others),
+            let odd = own.indices.first(where: { own[$0] &- theirs[$0] != own[0] &- theirs[0] })
+        else { return }
+        throw .unusable(
+            source: others[odd],
+            problem:
+                "by their order it would belong to \(files[odd]), which has another number; look for a missing file")
+    }
+}
+
+/// The place, the size and the time of a file, which tell if it has changed.
+struct FileState: Equatable, Sendable {
+    private let numbers: [Int]
+
+    /// Nil if there is no such file.
+    init?(_ path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0 else { return nil }
+        numbers = [
+            Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
+        ]
+    }
+}

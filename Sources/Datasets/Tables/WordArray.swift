@@ -1,0 +1,68 @@
+import DMDFiles
+
+/// A column of words with few different ones. They are classes, and the number of a row is the place of its word among all.
+struct WordArray: NumberArray {
+    let name: String
+    let words: [String]?
+    private let codes: [UInt8]
+
+    let kind = NumberKind.uint8
+    let firstDimension = FirstDimension.counts
+    var sizes: [Int] { [codes.count] }
+
+    /// Throws: if the words are too many to be classes.
+    init(name: String, _ coder: WordCoder) throws(DatasetError) {
+        guard coder.areClasses else {
+            throw .badArray(name: name, problem: ArrayProblem.manyWords.text)
+        }
+        let sorted = coder.places.sorted { $0.key < $1.key }
+        var places = [UInt8](repeating: 0, count: sorted.count)
+        for (place, word) in sorted.enumerated() { places[Int(word.value)] = UInt8(place) }
+        (self.name, words, codes) = (name, sorted.map(\.key), coder.codes.map { places[Int($0)] })
+    }
+
+    /// Reads all words of an array with these sizes. Throws: if it is no column, or has too many different words.
+    init(
+        name: String, sizes: [Int], read: (Range<Int>) throws(DatasetError) -> [String]
+    ) throws(DatasetError) {
+        guard let count = sizes.first, sizes.reduce(1, *) == count else {
+            throw .badArray(name: name, problem: ArrayProblem.words.text)
+        }
+        var coder = WordCoder()
+        for batch in (0..<count).batches(ofRowsOf: 16) where !coder.isFull {
+            for word in try read(batch) { coder.add(word) }
+        }
+        try self.init(name: name, coder)
+    }
+
+    func examples(_ range: Range<Int>) -> [Double] { codes[range].map(Double.init) }
+}
+
+/// Numbers the words of a column as they come.
+struct WordCoder {
+    static let mostWords = 100
+
+    fileprivate private(set) var places: [String: UInt8] = [:]
+    fileprivate private(set) var codes: [UInt8] = []
+
+    /// True once there are too many different words. Further ones are dropped.
+    var isFull: Bool { places.count > Self.mostWords }
+
+    /// False for names that are rarely repeated.
+    var areClasses: Bool { !isFull && (codes.count < 20 || 2 * places.count <= codes.count) }
+
+    mutating func add(_ word: String) {
+        guard !isFull else { return }
+        if places[word] == nil { places[word] = UInt8(places.count) }
+        codes.append(places[word, default: 0])
+    }
+
+    /// Texts that are filled up with zeros or spaces to a length.
+    static func texts(_ bytes: [UInt8], each length: Int) -> [String] {
+        stride(from: 0, to: bytes.count, by: length).map { start in
+            var text = bytes[start..<start + length].prefix { $0 != 0 }
+            while text.last == UInt8(ascii: " ") { text.removeLast() }
+            return String(validating: text, as: UTF8.self) ?? String(latin1: text)
+        }
+    }
+}

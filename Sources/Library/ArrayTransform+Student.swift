@@ -1,0 +1,74 @@
+package import DMDDiffusion
+import DMDFiles
+package import DMDModels
+
+// What a student of arrays takes from its caller, and gives back.
+extension ArrayTransform {
+    /// What a network reads of conditions in the units of the data. Throws: if there are none, or if they do not fit.
+    package func condition(_ conditions: [[Double]]) throws(DMDError) -> Condition {
+        guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == conditionCount }) else { throw wrongCount }
+        let limits = conditionLimits
+        for row in conditions {
+            if let refusal = zip(limits, row).lazy.compactMap({ $0.refusal(of: $1) }).first {
+                throw .argument("conditions: \(refusal)")
+            }
+        }
+        return Condition(labels: conditions.map { _ in nil }, numbers: conditions.map(encoded(conditions:)))
+    }
+
+    private var wrongCount: DMDError {
+        let names = conditionCount == 0 ? "" : ": " + conditionLimits.map(\.name).listed()
+        return .argument("conditions: this student needs \(conditionCount) numbers for each example\(names)")
+    }
+
+    /// The conditions that somebody has typed: numbers, and for a class its word. Throws: if one is neither.
+    package func conditions(named texts: [String]) throws(DMDError) -> [Double] {
+        guard texts.count == conditionCount else { throw wrongCount }
+        var row: [Double] = []
+        for (limits, text) in zip(conditionLimits, texts) {
+            guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? Double(text) else {
+                throw .argument(
+                    "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \(limits.text)"
+                )
+            }
+            row.append(number)
+        }
+        return row
+    }
+
+    /// Names the first condition that lies outside the range of the data; nil if there is none.
+    package func doubt(about conditions: [Double]) -> String? {
+        zip(conditionLimits, conditions).lazy.compactMap { $0.doubt(about: $1) }.first
+    }
+
+    /// Decodes a network's finite numbers for some examples, which are numbered as their conditions.
+    ///
+    /// Throws: if an example is not finite in the units of the data.
+    package func examples(_ numbers: [Float], conditions: ArraySlice<[Double]>, sigmaData: Float) throws(DMDError)
+        -> [[Double]]
+    {
+        var examples: [[Double]] = []
+        for (index, row) in conditions.enumerated() {
+            let example = decoded(
+                Array(numbers[index * width..<(index + 1) * width]), conditions: row, sigmaData: sigmaData)
+            if let place = example.firstIndex(where: { !$0.isFinite }) {
+                throw .argument(
+                    "number \(place) of example \(conditions.startIndex + index) is not finite; check its conditions, \(row)"
+                )
+            }
+            examples.append(example)
+        }
+        return examples
+    }
+
+    /// What a student makes of which conditions, as lines for people.
+    var about: [String] {
+        let values = (fields?.values ?? [Field(name: "examples", sizes: sizes)]).map { field in
+            let words = field.words.map { ": " + $0.enumerated().map { "\($0) = \($1)" }.joined(separator: ", ") }
+            let sizes = " (\(field.sizes.map(String.init).joined(separator: " x ")), the last dimension fastest)"
+            return field.name + (words ?? (field.sizes.isEmpty ? "" : sizes))
+        }
+        return ["Values:"] + values.map { "  " + $0 } + [conditionCount == 0 ? "No conditions." : "Conditions:"]
+            + conditionLimits.map { "  " + $0.text }
+    }
+}

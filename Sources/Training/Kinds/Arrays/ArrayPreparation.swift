@@ -1,0 +1,359 @@
+package import DMDDatasets
+package import DMDFiles
+package import DMDModels
+import DMDRuns
+import DMDTensors
+import Foundation
+
+// A run reads arrays in two steps. First it transforms all examples, and writes them to small files of its own. Then
+// training reads these files. The reason is speed: HDF5 files are often compressed in pieces of thousands of examples,
+// and the run's own files give access to each example.
+
+/// What a run knows about its data beside the transform. Versions up to 4662535 did not write it.
+struct PreparedSource: Codable {
+    let count: Int
+    let form: TableForm?
+}
+
+extension ArrayKind {
+    private var layout: RunFolderLayout { RunFolderLayout(configuration.run.folder) }
+    var transformFile: String { layout.latents + "/transform.json" }
+    private var sourceFile: String { layout.latents + "/source.json" }
+    var sigmaData: Float { Float(configuration.network.sigmaData) }
+    private var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
+
+    package func preparation(of source: any ExampleSource) throws -> Preparation {
+        let training = { split(count: source.count).training }
+        if let kept = source as? KeptArrays {
+            let part = Preparation.Part(files: files(kept.prepared.transform, count: kept.count)) { _, _ in
+                throw kept.absence
+            }
+            return Preparation([part]) { kept.prepared.only(training()) }
+        }
+        guard let arrays = (source as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(source)") }
+        let (transform, notes) = try keptTransform(for: arrays).map { ($0, []) } ?? newTransform(for: arrays)
+        let files = files(transform, count: arrays.count)
+        let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
+        let part = Preparation.Part(files: files) { range, _ in
+            let rows = Tensor(uninitialized: Shape(range.count, 1, 1, prepared.rowWidth))
+            for batch in range.batches(ofRowsOf: prepared.rowWidth) {
+                let originals = try arrays.rows(batch)
+                let numbers = try encoded(originals, first: batch.lowerBound, of: arrays, by: transform)
+                let place = batch.lowerBound - range.lowerBound
+                _ = rows.samples(place..<place + batch.count).buffer
+                    .update(
+                        fromContentsOf: zip(numbers, originals).flatMap { prepared.row($0, conditions: $1.conditions) })
+            }
+            return .init(rows)
+        }
+        return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) { prepared.only(training()) }
+    }
+
+    /// Neighbouring examples as the networks learn them. A transform that this version has learnt from them must give them back.
+    func encoded(_ rows: [ArrayData.Row], first: Int, of arrays: ArrayData, by transform: ArrayTransform) throws
+        -> [[Float]]
+    {
+        let isOwn = transform.conditionColumns != nil && !configuration.teacher.isGiven
+        do {
+            return try transform.encoded(rows, first: first, sigmaData: sigmaData, checksWayBack: isOwn)
+        } catch {
+            throw arrays.error(about: error, example: error.example)
+        }
+    }
+
+    // MARK: - Choosing the transform
+
+    /// The transform with which the run has prepared these data; nil if it must learn one.
+    ///
+    /// Throws: if it has prepared other data, and cannot begin again.
+    private func keptTransform(for arrays: ArrayData) throws -> ArrayTransform? {
+        guard let saved = try? savedTransform() else { return nil }
+        let files = files(saved, count: arrays.count)
+        let written = try? files.asWritten()
+        guard hasLearnt else {
+            return try written?.count == arrays.count && holds(files, arrays, saved) ? saved : nil
+        }
+        let isComplete = !FileManager.default.fileExists(atPath: files.path(max(1, written?.fileCount ?? 0) + 1))
+        let count = savedSource?.count ?? (isComplete ? written?.count : nil) ?? arrays.count
+        guard count == arrays.count, try holds(files, arrays, saved) else {
+            throw BatchFilesError.madeOtherwise(path: transformFile, what: "transform.sha256", found: "", wanted: "")
+        }
+        return saved
+    }
+
+    /// False if intact files have other first examples than the data. It compares about a million numbers.
+    private func holds(_ files: BatchFiles, _ arrays: ArrayData, _ transform: ArrayTransform) throws -> Bool {
+        guard transform.sizes == arrays.sizes, transform.conditionCount == arrays.conditionFields.width else {
+            return false
+        }
+        let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
+        let compared = (0..<arrays.count).batches(ofRowsOf: prepared.rowWidth)[0]
+        for file in 0..<files.fileCount where files.range(file).overlaps(compared) {
+            let range = files.range(file).clamped(to: compared)
+            guard let stored = try? prepared.rows(Array(range), places: 0..<prepared.rowWidth) else { continue }
+            let expected = zip(range, try arrays.rows(range)).flatMap { number, row in
+                let numbers = transform.encoded(
+                    row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
+                return prepared.row(numbers, conditions: row.conditions)
+            }
+            // Another system's logarithm can round differently, which moves a few numbers across a limit.
+            let differing = zip(stored, expected).count { !(abs($0 - $1) <= 1e-3) }
+            if 100_000 * differing > stored.count, files.isIntact(file) { return false }
+        }
+        return true
+    }
+
+    /// The transform of the teacher that is given, or else one that is learnt from the data; and what people should know about
+    /// it. Every rank gets the same result.
+    func newTransform(for arrays: ArrayData) throws -> (ArrayTransform, notes: [String]) {
+        let (kind, calorimeter) = (configuration.data.transform, try configuration.data.openCalorimeter())
+        let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
+        let isEarlier =
+            keepsEarlierWays && arrays.form == nil && !arrays.isOfPar04
+            && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
+        let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
+        let sample = try arrays.rows(indices)
+        let (transform, notes): (ArrayTransform, [String]) = try {
+            if !isEarlier, let given = try teachersTransform(for: arrays, fields) {
+                return (given, noteOnTeacher(given, sample, indices, arrays))
+            }
+            let detector = calorimeter.map {
+                ArrayTransform.Detector(
+                    parts: $0.layers.map(\.cellCount), rings: $0.layers.map { $0.radii.count - 1 }, grid: $0.grid,
+                    isReversed: arrays.isOfPar04)
+            }
+            do {
+                let learnt = try ArrayTransform(
+                    kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
+                    isEarlier: isEarlier
+                ) { needsValues, visit in
+                    try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { visit($1) }
+                }
+                return (learnt, isEarlier ? [noteOnEarlierWays] : [])
+            } catch let fault as ArrayFault {
+                throw arrays.error(about: fault, example: fault.example.map { indices[$0] })
+            }
+        }()
+        return (
+            transform, notes + (try calorimeter.map { try notesOnShowers(sample, of: arrays, transform, $0) } ?? [])
+        )
+    }
+
+    private var noteOnEarlierWays: String {
+        "run.defaults \(configuration.run.defaults) keeps that version's transform, which knows neither the nature of each column nor "
+            + "the order of a shower's axes; for a new run, leave the key out"
+    }
+
+    /// The examples that a transform is learnt from.
+    private func sampleIndices(of arrays: ArrayData, isEarlier: Bool) -> [Int] {
+        let kind = configuration.data.transform
+        if kind != .quantiles, isEarlier || kind.dividesEnergy { return Self.slices(of: arrays, mostNumbers: 1 << 23) }
+        // Ranks would give away the examples that the evaluation compares with.
+        let split = split(count: arrays.count)
+        if kind == .quantiles {
+            let heldOut = Set(split.heldOut)
+            return Self.slices(of: arrays, mostNumbers: 1 << 26).filter { !heldOut.contains($0) }
+        }
+        let wanted = min(100_000, max(500, (1 << 23) / arrays.valueFields.width))
+        guard wanted < split.training.count else { return split.training }
+        // Even distances could have the period of the data.
+        let order = SampleOrder(seed: 1, count: split.training.count)
+        return (0..<wanted).map { split.training[order.sample(at: $0).index] }.sorted()
+    }
+
+    /// The places of examples in at least 20 slices that are spread over all the data: 500, or more if they have fewer than
+    /// `mostNumbers` numbers together.
+    static func slices(of arrays: ArrayData, mostNumbers: Int) -> [Int] {
+        let wanted = min(arrays.count, max(500, mostNumbers / arrays.valueFields.width))
+        let length = min(500, max(1, wanted / 20))
+        let slices = (wanted + length - 1) / length
+        return (0..<slices).flatMap { number in
+            let start = number * (arrays.count - length) / max(1, slices - 1)
+            return start..<start + length
+        }
+    }
+
+    /// A teacher knows the data only through the transform that it was trained with. Nil if its file has none.
+    ///
+    /// Throws: if it has learnt other columns.
+    private func teachersTransform(for arrays: ArrayData, _ fields: ArrayTransform.Fields) throws -> ArrayTransform? {
+        guard configuration.teacher.isGiven, let file = try? SafetensorsFile(path: configuration.teacher.weights),
+            let transform = (try? NetworkDescription(file))?.transform
+        else { return nil }
+        /// A single array can have any name.
+        func texts(_ fields: [Field]) -> [String] {
+            fields.map {
+                (fields.count > 1 ? $0.name : "\($0.width) numbers")
+                    + ($0.words.map { " (\($0.listed(most: 100)))" } ?? "")
+            }
+        }
+        let (own, learnt) = (
+            texts(fields.values) + texts(fields.conditions),
+            transform.fields.map { texts($0.values) + texts($0.conditions) }
+        )
+        guard learnt ?? own == own, transform.sizes == arrays.sizes,
+            transform.conditionCount == fields.conditions.width,
+            transform.fits(width: configuration.network.imageChannels, numberCount: configuration.network.numberCount)
+        else {
+            throw DataMismatch(
+                found: "the columns \(own.listed())",
+                wanted: "those of its teacher" + (learnt.map { ", \($0.listed())" } ?? ""),
+                cure: "give data.values, data.conditions and data.transform as in the teacher's run")
+        }
+        var ranges = ConditionRanges()
+        try arrays.forEachRow(0..<arrays.count, readsValues: false) { ranges.add($1.conditions) }
+        return transform.completed(fields: fields, conditionRanges: ranges.all)
+    }
+
+    private func noteOnTeacher(
+        _ transform: ArrayTransform, _ sample: [ArrayData.Row], _ indices: [Int], _ arrays: ArrayData
+    ) -> [String] {
+        do throws(ArrayFault) {
+            _ = try transform.encoded(sample, sigmaData: sigmaData)
+            return []
+        } catch {
+            guard case .lost(let value, let back) = error.problem, let example = error.example else { return [] }
+            return [
+                "the teacher's data had other values than these, and samples keep to those: \(value) in "
+                    + "\(arrays.place(of: error, example: indices[example])) becomes \(back)"
+            ]
+        }
+    }
+
+    /// Throws: if the first condition is no energy, or if a U-Net would get axes in another order than it was built for.
+    private func notesOnShowers(
+        _ sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform, _ calorimeter: Calorimeter
+    ) throws -> [String] {
+        func text(_ sizes: [Int]) -> String { sizes.map(String.init).joined(separator: " x ") }
+        if transform.conditionLimits[0].range?.lowerBound ?? 1 <= 0 {
+            throw DatasetError.badArray(name: arrays.conditions[0].name, problem: "\(ArrayTransformError.noEnergy)")
+        }
+        var notes: [String] = []
+        if transform.cellPlaces != nil {
+            let fact =
+                "the showers have \(text(arrays.sizes)) cells, the detector \(text(calorimeter.grid ?? [])) layers, angles and radii"
+            guard !configuration.network.seesArraysAsImages else {
+                throw DatasetError.badArray(
+                    name: arrays.values[0].name,
+                    problem: "\(fact); save them in that order, or use network.type mlp or dit")
+            }
+            notes.append("\(fact); their axes are turned into that order, and those of samples back")
+        }
+        let share = Self.visibleShare(of: sample)
+        if !Self.plausibleShares.contains(share) {
+            notes.append(
+                "the cells have \(NumberText.figure(share)) times \(arrays.conditionFields[0].name.onOneLine); check that the "
+                    + "first of data.conditions is the particle's energy, and that both have one unit, such as MeV")
+        }
+        let limit = Double(transform.negligible ?? 0)
+        if sample.contains(where: { $0.values.contains { 0 < $0 && $0 < limit } }) {
+            notes.append("cells below \(NumberText.figure(limit)) count as empty")
+        }
+        return notes
+    }
+
+    /// A sampling calorimeter sees a few hundredths of the energy. A thousandth is a wrong unit.
+    static let plausibleShares = 0.002...2.0
+
+    /// The median of the showers' energies, divided by those of their particles.
+    static func visibleShare(of showers: [ArrayData.Row]) -> Double {
+        showers.map { $0.values.reduce(0, +) / $0.conditions[0] }.sorted()[showers.count / 2]
+    }
+
+    // MARK: - The run's files
+
+    /// The files with the transformed examples.
+    private func files(_ transform: ArrayTransform, count: Int) -> BatchFiles {
+        BatchFiles(
+            folder: layout.latents,
+            origin: ["transform.sha256": Array(transform.json.utf8).withUnsafeBytes(SHA256Hasher.hash)],
+            batch: max(1000, count / 100), count: count)
+    }
+
+    /// Writes the transform for the tools that use the run later.
+    private func save(_ transform: ArrayTransform, _ arrays: ArrayData) throws {
+        try FileManager.default.createDirectory(atPath: layout.latents, withIntermediateDirectories: true)
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        try AtomicFile.write(
+            [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form))), to: sourceFile)
+        try AtomicFile.write(transform.json, to: transformFile)
+    }
+
+    var savedSource: PreparedSource? {
+        FileManager.default.contents(atPath: sourceFile).flatMap {
+            try? JSONDecoder().decode(PreparedSource.self, from: $0)
+        }
+    }
+
+    /// The examples that the run has kept; nil if it has not prepared all of them. It has if another stage has begun.
+    func keptExamples() -> PreparedArrays? { hasLearnt ? try? preparedExamples() : nil }
+
+    /// All examples that the run has prepared.
+    func preparedExamples() throws(CheckpointError) -> PreparedArrays {
+        let transform = try savedTransform()
+        guard let files = try files(transform, count: 1).asWritten() else { throw noPreparedArrays }
+        return PreparedArrays(files, transform, sigmaData: sigmaData)
+    }
+
+    private var noPreparedArrays: CheckpointError {
+        .mismatch(path: configuration.run.folder, reason: "it has no arrays in latents, which the stage prepare writes")
+    }
+
+    /// The transform that the run has saved.
+    ///
+    /// Throws: if it has not prepared its data yet.
+    func savedTransform() throws(CheckpointError) -> ArrayTransform {
+        guard let json = FileManager.default.contents(atPath: transformFile) else { throw noPreparedArrays }
+        guard let transform = try? JSONDecoder().decode(ArrayTransform.self, from: json),
+            transform.fits(width: transform.width, numberCount: transform.numberCount)
+        else { throw .damaged(path: transformFile, reason: "it is not the JSON that the stage prepare wrote") }
+        return transform
+    }
+
+    /// Returns `count` conditions of the data, in an order that the seed decides.
+    package func someConditions(count: Int, seed: UInt64 = 0) throws -> [[Double]] {
+        let prepared = try preparedExamples()
+        let order = SampleOrder(seed: seed, count: prepared.count)
+        return try prepared.conditions((0..<count).map { order.sample(at: $0).index })
+    }
+
+    /// The saved transform. That of an earlier version gets its names from the configuration, and the ranges of its conditions
+    /// from the prepared examples, if these are still there.
+    package func transform() throws(CheckpointError) -> ArrayTransform? {
+        let transform = try savedTransform()
+        guard transform.conditionColumns == nil, let prepared = try? preparedExamples(),
+            let conditions = try? prepared.conditions(Array(0..<prepared.count))
+        else { return transform }
+        let ranges = conditions.reduce(into: ConditionRanges()) { $0.add($1) }
+        return transform.completed(fields: fields(of: transform), conditionRanges: ranges.all)
+    }
+
+    /// The fields of a transform. Earlier versions had one array of float32 as the values.
+    func fields(of transform: ArrayTransform) -> ArrayTransform.Fields {
+        let data = configuration.data
+        let names = data.source == .showers ? ["incident_energies"] : data.conditions.map(ArrayFile.fieldName)
+        return transform.fields
+            ?? .init(
+                values: [
+                    Field(
+                        name: ArrayFile.fieldName(data.values.names.first ?? ""), sizes: transform.sizes, kind: .float32
+                    )
+                ],
+                conditions: zip(names, transform.conditionWidths).map { Field(name: $0, sizes: [$1], kind: .float32) })
+    }
+}
+
+extension ArrayData {
+    fileprivate func place(of fault: ArrayFault, example: Int) -> String {
+        switch fault.place {
+        case .value(let number): place(of: example, number: number, isCondition: false)
+        case .condition(let number): place(of: example, number: number, isCondition: true)
+        }
+    }
+
+    /// The error about an example or a whole array that a transform refuses.
+    fileprivate func error(about fault: ArrayFault, example: Int?) -> DatasetError {
+        .badArray(name: example.map { place(of: fault, example: $0) } ?? values[0].name, problem: "\(fault.problem)")
+    }
+}

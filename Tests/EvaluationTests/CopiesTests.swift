@@ -1,0 +1,30 @@
+import DMDEvaluation
+import DMDTensors
+import Testing
+
+struct CopiesTests {
+    private static func normal(_ count: Int, width: Int, first: Int) -> Tensor {
+        RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(count, width), step: 0, firstSample: first)
+    }
+
+    @Test(
+        "A tenth of noisy copies is found, but neither new examples nor blurred ones are copies", arguments: [4, 100])
+    func copies(width: Int) {
+        let (training, new) = (Self.normal(1000, width: width, first: 0), Self.normal(1000, width: width, first: 5000))
+        func search(_ examples: [Float]) -> NearestExamples {
+            var nearest = NearestExamples(to: Tensor(examples, Shape(1000, width)))
+            // Duplicates among the training examples must not hide a copy.
+            for batch in [0..<300, 300..<1000, 0..<500] { nearest.add(training: training.samples(batch)) }
+            return nearest
+        }
+        let heldOut = search(Self.normal(1000, width: width, first: 2000).elements)
+        let (learnt, fresh) = (training.elements, new.elements)
+        let copied = Copies(
+            search(fresh.indices.map { $0 < 100 * width ? learnt[$0] + 0.01 * fresh[$0] : fresh[$0] }), heldOut: heldOut
+        )
+        #expect(copied.areFound && abs(copied.share - copied.noiseFloor - 0.1) < 0.02)
+        #expect(copied.finding(on: "student").hasPrefix("The student copies training examples"))
+        #expect(!Copies(search(fresh), heldOut: heldOut).areFound)
+        #expect(!Copies(search(fresh.map { $0 / 2 }), heldOut: heldOut).areFound)
+    }
+}

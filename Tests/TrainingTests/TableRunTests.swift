@@ -1,0 +1,388 @@
+import DMDCoordination
+import DMDDatasets
+import DMDDiffusion
+import DMDEvaluation
+import DMDFiles
+import DMDLibrary
+import DMDModels
+import DMDTensors
+import DMDTestSupport
+import DMDTrainingTestSupport
+import Foundation
+import Testing
+
+@testable import DMDRuns
+@testable import DMDTraining
+
+/// A tiny run on files of its own.
+private struct FileRun {
+    private let data = TemporaryRun(), run = TemporaryRun()
+    private(set) var configuration = RunConfiguration(name: "")
+
+    init() throws { try FileManager.default.createDirectory(atPath: data.folder, withIntermediateDirectories: true) }
+
+    func path(_ name: String) -> String { data.folder + "/" + name }
+    var layout: RunFolderLayout { run.layout }
+
+    func write(_ name: String, lines: [String]) throws {
+        try FileManager.default.createDirectory(
+            at: URL(filePath: path(name)).deletingLastPathComponent(), withIntermediateDirectories: true)
+        try lines.joined(separator: "\n").write(toFile: path(name), atomically: true, encoding: .utf8)
+    }
+
+    mutating func configure(_ source: String, _ change: (inout RunConfiguration) -> Void = { _ in }) throws {
+        let source = source.hasPrefix("/") ? source : path(source)
+        configuration =
+            TinyRun(folder: run.folder) { configuration in
+                configuration.data.source = .file(path: source)
+                (configuration.network.backbone, configuration.network.channels) = (.mlp, 16)
+                (configuration.network.channelMultipliers, configuration.network.attentionResolutions) = ([1], [])
+                (configuration.evaluate.images, configuration.evaluate.batch) = (200, 100)
+                change(&configuration)
+            }.configuration
+        try configuration.readNamedFiles(continuesRun: false)
+    }
+
+    /// What `dmd2 doctor` and the start of a run say about the data.
+    var findings: String {
+        get throws {
+            try configuration.kind.findings(beforePreparationOf: configuration.kind.open()).map {
+                "\($0.measured); \($0.advice ?? "")"
+            }.joined()
+        }
+    }
+
+    @discardableResult
+    func train() throws -> ArrayResult {
+        _ = try runAllStages(configuration)
+        return try JSONDecoder().decode(ArrayResult.self, from: Data(contentsOf: URL(filePath: layout.evaluation)))
+    }
+
+    func export(_ role: ExportedRole = .student) throws -> WeightsExport {
+        let checkpoint = try #require(try layout.checkpoints(of: role.stage).newestVerified(settingAside: false).found)
+        return try WeightsExport(checkpoint, role: role, values: nil, configuration: configuration)
+    }
+
+    /// Writes samples, and reads them as the run reads its data.
+    func samples(_ name: String, count: Int = 300, conditions: [String]? = nil) throws -> ArrayData {
+        let sampler = try RunSampler(export(), configuration: configuration)
+        try SampledArrays(sampler, configuration: configuration, count: count, conditions: conditions, seed: 1).write(
+            to: path(name))
+        return try ArrayData(
+            path: path(name), values: configuration.data.values.names, conditions: configuration.data.conditions)
+    }
+}
+
+struct TableRunTests {
+    private static func events(_ count: Int = 500) -> [String] {
+        var random = SplitMix(seed: 1)
+        return ["pt;kind;eta;time;lumi;hits"]
+            + (0..<count).map { row in
+                let u = (0..<4).map { _ in Double.random(in: 0.001..<1, using: &random) }
+                let numbers = [-20 * log(u[0]), 4 * u[1] - 2, 1.7e9 + 60 * u[2], pow(10, 40 + 5 * u[3])].map {
+                    "\($0)".replacing(".", with: ",")
+                }
+                return ([numbers[0], ["e-", "gamma"][row % 2]] + numbers[1...] + ["\(row % 7)"]).joined(separator: ";")
+            }
+    }
+
+    @Test("A table goes from its file to a file of samples with the same columns, each with its nature")
+    func table() throws {
+        var run = try FileRun()
+        try run.write("events.csv", lines: Self.events())
+        try run.configure("events.csv") { $0.data.conditions = ["kind", "eta"] }
+        #expect(run.configuration.network.numberCount == 3)
+        let result = try run.train()
+        #expect(
+            result.student.certificate?.observables.map(\.name).sorted() == [
+                "hits", "lumi in units of 1e+44", "pt", "time - 1700000030",
+            ])
+        #expect(result.student.certificate?.groups.count ?? 9 <= 2 && result.student.copies?.areFound == false)
+        #expect(ArrayKind(run.configuration).sampleEnding == "csv")
+
+        let rows = try run.samples("made.csv", conditions: ["gamma", "-0.5"]).rows(0..<300)
+        #expect(
+            try String(contentsOfFile: run.path("made.csv"), encoding: .utf8).hasPrefix("pt;kind;eta;time;lumi;hits\n"))
+        #expect(
+            rows.allSatisfy { $0.conditions[1] == -0.5 && $0.values[0] > 0 && (1e40...1e45).contains($0.values[2]) })
+        #expect(
+            rows.allSatisfy {
+                (0...60).contains($0.values[1] - 1.7e9) && (0...6).map(Double.init).contains($0.values[3])
+            })
+        #expect(Set(rows.map { $0.values[1] }).count > 250)
+        // The conditions of the data come back with all their digits.
+        let real = Set(
+            try ArrayData(path: run.path("events.csv"), values: ["eta"], conditions: []).values[0].examples(0..<500))
+        #expect(try run.samples("more.npz").rows(0..<300).allSatisfy { real.contains($0.conditions[1]) })
+    }
+
+    @Test(
+        "Events of one number, and of numbers that rise and fall together, do not look like a collapse",
+        arguments: [1, 4])
+    func healthy(width: Int) throws {
+        var (run, random) = (try FileRun(), SplitMix(seed: 2))
+        let rows = (0..<500).map { _ in Double.random(in: 10..<90, using: &random) }.map { size in
+            (1...width).map { "\(size * Double($0))" }.joined(separator: ",")
+        }
+        try run.write("events.csv", lines: rows)
+        // After 100 updates, a student gets no more time to come near the data.
+        try run.configure("events.csv") {
+            ($0.distil.studentUpdates, $0.distil.ratio, $0.distil.checkpointEverySteps, $0.coordinator.windowSteps) = (
+                110, 1, 200, 20
+            )
+        }
+        #expect(try run.train().student.certificate != nil)
+    }
+
+    @Test("The contrast of arrays is their deviation between examples")
+    func spread() {
+        let together = ImageStatistics(arrays: Tensor([1, 1, 3, 3], Shape(2, 1, 1, 2)), batch: 8)
+        #expect(together.brightness == 2 && together.contrast == Float(2).squareRoot())
+        #expect(ImageStatistics(arrays: Tensor([-1, 1, -1, 1], Shape(2, 1, 1, 2)), batch: 8).contrast == 0)
+        let alone = ImageStatistics(arrays: Tensor([3, 3], Shape(1, 1, 1, 2)), batch: 2)
+        #expect(alone.brightness == 1.5 && alone.contrast == 3)
+    }
+
+    @Test("The evaluation sees what a transform loses, because its real examples are those of the file")
+    func realExamples() throws {
+        var run = try FileRun()
+        try run.write("times.csv", lines: ["t"] + (0..<500).map { "\(1.7e9 + Double($0) / 10)" })
+        try run.configure("times.csv")
+        let table = try run.configuration.kind.open()
+        try TableFile([.init(Field(name: "t")) { $0.map { 1.7e9 + Double($0) / 10 } }], count: table.count).write(
+            to: run.path("times.h5"))
+        // The transform of that version rounds all these times to one float32.
+        try run.configure("times.h5") { ($0.run.defaults, $0.data.transform, $0.data.values) = (4, .linear, ["t"]) }
+        #expect(try run.train().student.certificate?.passes == false)
+    }
+
+    @Test("A run refuses data that have changed since it learnt from them, and goes on if they are gone")
+    func changedData() throws {
+        var run = try FileRun()
+        try run.write("part_1.csv", lines: Self.events(1000))
+        try run.configure("part_*.csv")
+        _ = try runAllStages(run.configuration, upTo: .teacher)
+        try run.write("part_2.csv", lines: Self.events(1000))
+        #expect { try run.train() } throws: { "\($0)".contains("the arrays of the data have changed") }
+        for part in 1...2 { try FileManager.default.removeItem(atPath: run.path("part_\(part).csv")) }
+        #expect(try run.train().student.certificate != nil)
+        #expect(try String(contentsOfFile: run.layout.report, encoding: .utf8).contains("files are gone"))
+    }
+
+    @Test("A given teacher brings its transform, and other columns are refused")
+    func givenTeacher() throws {
+        var (first, second) = (try FileRun(), try FileRun())
+        try first.write("events.csv", lines: Self.events())
+        try first.configure("events.csv")
+        _ = try runAllStages(first.configuration, upTo: .teacher)
+        let (teacher, export) = (first.path("teacher.safetensors"), try first.export(.teacher))
+        _ = try export.write(to: teacher)
+        try second.write("events.csv", lines: Self.events(900))
+        try second.configure("events.csv") { $0.teacher.weights = teacher }
+        #expect(try second.findings.contains("the teacher's data had other values"))
+        try second.train()
+        #expect(try second.export().description.transform == export.description.transform)
+        try second.configure("events.csv") {
+            ($0.teacher.weights, $0.data.values) = (teacher, ["kind", "pt", "eta", "time", "lumi", "hits"])
+        }
+        #expect(try second.findings.contains("needs those of its teacher"))
+    }
+
+    @Test("Weights that are not finite are named when a teacher or a student is read")
+    func weightsNotFinite() throws {
+        var run = try FileRun()
+        try run.write("events.csv", lines: Self.events())
+        try run.configure("events.csv")
+        try run.train()
+        let (export, path) = (try run.export(), run.path("broken.safetensors"))
+        let weights = try export.network(Denoiser(run.configuration.network).layout)
+        let (name, value) = weights.named[3]
+        value.buffer[2] = .nan
+        _ = try SafetensorsFile.replace(path, by: weights.named, metadata: export.metadata)
+        let words = "\(path) has weights that are not finite: number 2 of \(name) is nan"
+        #expect { try Student(contentsOf: path) } throws: { "\($0)".hasPrefix(words) }
+        var other = try FileRun()
+        try other.configure(run.path("events.csv")) { $0.teacher.weights = path }
+        #expect { try other.train() } throws: { "\($0)".contains(words) && ExitStatus(for: $0)?.isPermanent == true }
+
+        // Finite weights can overflow too.
+        for (_, value) in weights.named { value.buffer.update(repeating: 1e30) }
+        _ = try SafetensorsFile.replace(path, by: weights.named, metadata: export.metadata)
+        #expect { try Student(contentsOf: path).events(conditions: [[]]) } throws: {
+            "\($0)".contains("number 0 of example 0 is not finite")
+        }
+        var huge = run.configuration
+        huge.teacher.weights = path
+        #expect {
+            try SampledArrays(RunSampler(givenTeacherOf: huge), configuration: huge, count: 5, seed: 1)
+        } throws: {
+            "\($0)".hasPrefix("number 0 of the teacher's example 0 is not finite")
+        }
+    }
+
+    @Test(
+        "Files are in the order of their numbers, also in a folder for each job, and those of conditions must have the same"
+    )
+    func numberedFiles() throws {
+        var run = try FileRun()
+        for job in 0..<12 {
+            try run.write("jobs/\(job)/log.md", lines: [])
+            try writeArrays(to: run.path("jobs/\(job)/out.npy"), [("", [4], { $0.map { _ in Float(job) } })])
+            try writeArrays(to: run.path("energy_\(job < 5 ? job : job + 1).npy"), [("", [1], { _ in [1] })])
+        }
+        try writeArrays(to: run.path("list.npy"), [("", [12], { $0.map { Float($0) } })])
+        let data = try ArrayData(path: run.path("jobs/*/ou?.npy"), values: [], conditions: [run.path("list.npy")])
+        #expect(try data.rows(0..<12).allSatisfy { $0.values[0] == $0.conditions[0] })
+        #expect(data.doubts.joined().contains("in the order of their numbers (0/out.npy, 1/out.npy, 2/out.npy"))
+        #expect {
+            try ArrayData(path: run.path("jobs/*"), values: [], conditions: [run.path("energy_*.npy")])
+        } throws: {
+            "\($0)".contains("energy_6.npy cannot be used: by their order it would belong to")
+                && "\($0)".contains("jobs/5/out.npy")
+        }
+        #expect { try run.configure("jobs") } throws: { "\($0)".hasSuffix("jobs/*/*.npy'") }
+
+        // A run knows such files again.
+        try run.configure("jobs/*/out.npy")
+        try run.train()
+        try writeArrays(to: run.path("jobs/11/out.npy"), [("", [4], { $0.map { _ in 0 } })])
+        #expect { try run.train() } throws: { "\($0)".contains("jobs/11/out.npy has changed") }
+    }
+}
+
+/// Showers in 6 layers of 4 angles and 3 radii. The innermost ring has nine tenths of the energy, and all have 0.8 of the particle's.
+struct ShowerRunTests {
+    private static func energy(_ row: Int) -> Float { 1000 * Float(1 + row * 37 % 100) }
+
+    private static func cell(_ row: Int, layer: Int, angle: Int, radius: Int) -> Float {
+        0.8 * energy(row) / 24 * [0.9, 0.08, 0.02][radius]
+            * (0.5 + Float((row * 7 + layer * 5 + angle * 3 + radius) % 11) / 10)
+    }
+
+    /// `cell` gets the row, and the place in it.
+    private func run(
+        sizes: [Int] = [72], transform: ArrayTransform.Kind = .quantiles, energyUnit: Float = 1,
+        cell: @escaping (Int, Int) -> Float = { Self.cell($0, layer: $1 / 12, angle: $1 / 3 % 4, radius: $1 % 3) }
+    ) throws -> FileRun {
+        var run = try FileRun()
+        try writeArrays(
+            to: run.path("showers.h5"),
+            [
+                ("showers", [400] + sizes, { $0.flatMap { row in (0..<72).map { cell(row, $0) } } }),
+                ("incident_energies", [400, 1], { $0.map { Self.energy($0) / energyUnit } }),
+            ])
+        try configure(&run, "showers.h5", transform)
+        return run
+    }
+
+    private func configure(_ run: inout FileRun, _ source: String, _ transform: ArrayTransform.Kind = .quantiles) throws
+    {
+        try run.write(
+            "cells.xml",
+            lines: ["<Bins>"] + (0..<6).map { #"<Layer id="\#($0)" r_edges="0,5,10,15" n_bin_alpha="4"/>"# } + [
+                "</Bins>"
+            ])
+        let detector = run.path("cells.xml")
+        try run.configure(source) {
+            ($0.data.values, $0.data.conditions, $0.data.transform, $0.data.calorimeter) = (
+                ["showers"], ["incident_energies"], transform, detector
+            )
+        }
+    }
+
+    private static func reversed(_ row: Int, _ place: Int) -> Float {
+        cell(row, layer: place % 6, angle: place / 6 % 4, radius: place / 24)
+    }
+
+    @Test(
+        "Showers with their axes in reverse give the same student, whose samples and C file have the order of the data")
+    func axes() throws {
+        let (plain, turned) = (try run(sizes: [6, 4, 3]), try run(sizes: [3, 4, 6], cell: Self.reversed))
+        #expect(try turned.findings.contains("axes are turned") && !plain.findings.contains("turned"))
+        #expect(try turned.train() == plain.train())
+        let rows = try turned.samples("made.h5", count: 20).rows(0..<20)
+        #expect(rows.allSatisfy { $0.values[..<24].reduce(0, +) > 0.8 * $0.values.reduce(0, +) })
+        let export = try turned.export()
+        try Student(export.description, export.network(Denoiser(turned.configuration.network).layout)).writeC(
+            to: turned.path("turned.c"))
+        let made = try CompiledStudent(turned.path("turned.c")).generate(
+            rows[0].conditions, seed: 1, number: 0, count: 72)
+        // The network's sums are rounded in another order.
+        #expect(made.status == 0 && zip(made.values, rows[0].values).allSatisfy { abs($0 - $1) <= 1e-3 * $1 })
+        #expect(
+            try run(sizes: [9, 8]).findings.contains(
+                "an example has 9 x 8 values, but the detector has 6 x 4 x 3 layers, angles and radii"))
+        #expect(try !run(sizes: [6, 12]).findings.contains("cannot be used"))
+    }
+
+    @Test("Par04's training files, with an array for each energy in GeV, are showers with their energies in MeV")
+    func par04Files() throws {
+        var run = try FileRun()
+        for angle in [80, 90] {
+            try writeArrays(
+                to: run.path("SiW_angle_\(angle).h5"),
+                ["1", "16", "2"].map {
+                    ($0, [50, 3, 4, 6], { $0.flatMap { row in (0..<72).map { Self.reversed(100 * row, $0) } } })
+                })
+        }
+        let data = try ArrayData(path: run.path("SiW_*.h5"), values: [], conditions: ["incident_energies", "angle"])
+        #expect(
+            try data.rows([0, 50, 149, 150]).map(\.conditions) == [
+                [1000, 80], [2000, 80], [16_000, 80], [1000, 90],
+            ])
+        try configure(&run, "SiW_*.h5")
+        let findings = try run.findings
+        #expect(
+            findings.contains("300 examples of 3 x 4 x 6") && findings.contains("axes are turned")
+                && findings.contains("several angles"))
+    }
+
+    @Test("One tiny cell leaves the showers their energy", arguments: [ArrayTransform.Kind.quantiles, .shares])
+    func tinyCell(transform: ArrayTransform.Kind) throws {
+        let run = try run(transform: transform) {
+            $0 % 10 == 0 && $1 == 62 ? 1e-37 : Self.cell($0, layer: $1 / 12, angle: $1 / 3 % 4, radius: $1 % 3)
+        }
+        #expect(try run.findings.contains("count as empty"))
+        try run.train()
+        let shares = try run.samples("made.h5").rows(0..<300).map { $0.values.reduce(0, +) / $0.conditions[0] }
+        #expect(abs(shares.sorted()[150] - 0.8) < 0.05)
+    }
+
+    @Test("Showers with noise in an empty layer are evaluated, and refused by a transform of shares before it trains")
+    func negativeCells() throws {
+        func noisy(_ row: Int, _ place: Int) -> Float {
+            place < 60 ? 100 + Float(row % 7) : Float((row * 5 + place * row) % 9 - 5)
+        }
+        #expect(try run(transform: .auto, cell: noisy).train().frechetDistanceOfData != nil)
+        #expect(try run(cell: noisy).findings.contains("(counted from 0) cannot be used: it has negative values"))
+    }
+
+    @Test("In the challenge's detectors, cells below its threshold count as empty")
+    func threshold() {
+        func histograms(faint: Double) -> [[Int]] {
+            let showers = (1...20).map { row -> ArrayData.Row in ((0..<368).map { $0 % row == 0 ? 50 : faint }, [1e4]) }
+            let plots = ShowerComparison(.photons, data: showers, seed: 1).plots([])
+            #expect(abs(plots[1].edges[0] - 1) < 1e-5)
+            return plots.map(\.reference)
+        }
+        #expect(histograms(faint: 0.9) == histograms(faint: 0) && histograms(faint: 1.1) != histograms(faint: 0))
+    }
+
+    @Test("The export for Par04 shoots an energy of the data, and names a unit that cannot be MeV")
+    func par04Units() throws {
+        let mesh = Par04Mesh(layers: 6, angles: 4, radii: 3, widthMillimetres: 5)
+        func check(energyUnit: Float, cellUnit: Float) throws -> (megaelectronvolts: Double, doubt: String?) {
+            let run = try run(energyUnit: energyUnit) {
+                Self.cell($0, layer: $1 / 12, angle: $1 / 3 % 4, radius: $1 % 3) / cellUnit
+            }
+            #expect(try run.findings.contains("one unit") == (energyUnit != cellUnit))
+            _ = try runAllStages(run.configuration, upTo: .prepare)
+            return try withExtendedLifetime(run) { try ArrayKind(run.configuration).checkForPar04(mesh) }
+        }
+        #expect(try check(energyUnit: 1, cellUnit: 1) == (10_000, nil))
+        let inGeV = try check(energyUnit: 1000, cellUnit: 1000)
+        #expect((1...100).contains(inGeV.megaelectronvolts) && inGeV.doubt?.contains("from 1.00 to 100") == true)
+        #expect(try check(energyUnit: 1, cellUnit: 1000).doubt != nil)
+        #expect { try check(energyUnit: 1000, cellUnit: 1) } throws: { "\($0)".contains("needs both in MeV") }
+    }
+}
