@@ -68,7 +68,7 @@ package struct TeacherPairs {
             if call > 0 {
                 _ = noise.update(fromContentsOf: image(call - 1))
             } else {
-                _ = noise.update(fromContentsOf: Self.noise(pair..<pair + 1, shape: shape, seed: seed).buffer)
+                _ = noise.update(fromContentsOf: Self.noise(pair..<pair + 1, shape: shape, seed: seed).elements)
             }
         }
         return drawn
