@@ -213,7 +213,7 @@ struct ArrayFileTests {
         let path = folder + "/e.h5"
         try writeArrays(
             to: path, [("values", [600_000, 3], { $0.flatMap { [Float($0), -1, $0 > 599_990 ? .nan : 0] } })])
-        let range = try NumberRange(ArrayFile.open(path, array: "values"))
+        let range = try NumberRange.all(of: [ArrayFile.open(path, array: "values")])[0]
         #expect(range.bounds == -1...599_999 && range.notPositive.count == 600_000)
         #expect(range.broken.first == 599_991 && range.broken.count == 9)
     }

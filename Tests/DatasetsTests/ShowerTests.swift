@@ -48,7 +48,9 @@ struct ShowerTests {
 
     @Test("Electrons have energies from 1 GeV to 1 TeV, evenly spread over the magnitudes, and depend on the seed only")
     func electronEnergies() throws {
-        let energies = try SimulatedShowers(.electrons, count: 3000, seed: 7).incidentEnergies.examples(0..<3000).map { Float($0) }
+        let energies = try SimulatedShowers(.electrons, count: 3000, seed: 7).incidentEnergies.examples(0..<3000).map {
+            Float($0)
+        }
         #expect(energies.allSatisfy { (1000...1_000_000).contains($0) } && Set(energies).count > 2900)
         for magnitude in [Float(1e3), 1e4, 1e5] {
             let count = energies.count { $0 >= magnitude && $0 < 10 * magnitude }

@@ -40,9 +40,6 @@ extension NumberArray {
     package var width: Int { sizes.dropFirst().reduce(1, *) }
 
     package func place(of example: Int) -> String { "\(name), example \(example) (counted from 0)" }
-
-    /// All examples, in runs that fit into memory.
-    package var batches: [Range<Int>] { (0..<count).batches(ofRowsOf: width) }
 }
 
 extension Range<Int> {
@@ -56,7 +53,8 @@ extension Range<Int> {
 /// The numbers of a whole array.
 package struct NumberRange: Sendable {
     /// The least and the greatest finite number; 0 if there is none.
-    package private(set) var bounds: ClosedRange<Double> = 0...0
+    package var bounds: ClosedRange<Double> { least <= greatest ? least...greatest : 0...0 }
+    private var least = Double.infinity, greatest = -Double.infinity
     /// The examples with missing or infinite numbers.
     package private(set) var broken = Examples()
     /// The examples with numbers that are not above 0.
@@ -76,21 +74,31 @@ package struct NumberRange: Sendable {
         }
     }
 
-    /// Reads the array from the beginning to the end.
-    package init(_ array: any NumberArray) throws(DatasetError) {
-        var (least, greatest) = (Double.infinity, -Double.infinity)
-        let width = array.width
-        for batch in array.batches {
-            for (place, number) in try array.examples(batch).enumerated() {
-                if !number.isFinite {
-                    broken.note(batch.lowerBound + place / width)
-                    continue
+    /// Reads arrays from the beginning to the end. Those of one length are read side by side, since the columns of a table
+    /// share the rows of their file.
+    package static func all(of arrays: [any NumberArray]) throws(DatasetError) -> [Self] {
+        var ranges = arrays.map { _ in Self() }
+        for (count, members) in Dictionary(grouping: arrays.indices, by: { arrays[$0].count }).sorted(by: {
+            $0.value[0] < $1.value[0]
+        }) {
+            for batch in (0..<count).batches(ofRowsOf: members.reduce(0) { $0 + arrays[$1].width }) {
+                for index in members {
+                    ranges[index].add(
+                        try arrays[index].examples(batch), first: batch.lowerBound, width: arrays[index].width)
                 }
-                if number <= 0 { notPositive.note(batch.lowerBound + place / width) }
-                least = min(least, number)
-                greatest = max(greatest, number)
             }
         }
-        if least <= greatest { bounds = least...greatest }
+        return ranges
+    }
+
+    private mutating func add(_ numbers: [Double], first: Int, width: Int) {
+        for (place, number) in numbers.enumerated() {
+            if !number.isFinite {
+                broken.note(first + place / width)
+                continue
+            }
+            if number <= 0 { notPositive.note(first + place / width) }
+            (least, greatest) = (min(least, number), max(greatest, number))
+        }
     }
 }

@@ -10,49 +10,40 @@ extension DataSurvey {
         guard !contents.arrays.isEmpty else {
             throw .badArray(name: files[0], problem: contents.closed.first ?? "it has no arrays")
         }
-        var findings: [String] = []
-        if files.count == 1 {
-            for name in contents.arrays { findings.append(try Self.text(of: name, in: files[0])) }
-        } else {
-            findings = try Self.texts(of: contents.arrays, in: files)
-        }
-        self.init(findings: findings + contents.closed + (try ArrayFile.notes(on: files[0])))
-    }
-
-    /// Name, sizes and range of an array.
-    private static func text(of name: String, in path: String) throws(DatasetError) -> String {
-        let array: any NumberArray
-        do throws(DatasetError) {
-            array = try ArrayFile.open(path, array: name)
-        } catch {
-            guard case .badArray(_, let problem) = error, !name.isEmpty else { throw error }
-            return "\(name.onOneLine): \(problem)"
-        }
-        let sizes =
-            array.isSingleNumber ? "a single number" : array.sizes.map(NumberText.count).joined(separator: " x ")
-        let inMATLAB = array.isReversed && array.sizes.count > 1 ? " (in MATLAB, in reverse)" : ""
-        return "\(name.isEmpty ? "array" : name.onOneLine): \(sizes)\(inMATLAB), \(try range(of: array))"
-    }
-
-    /// What the examples of each array are, and its range. Single numbers in the files are taken for their conditions.
-    private static func texts(of names: [String], in files: [String]) throws(DatasetError) -> [String] {
         var singles: [String] = []
-        for name in names where try isSingleNumber(name, in: files[0]) { singles.append(name) }
-        var texts: [String] = []
+        for name in files.count > 1 ? contents.arrays : [] where try Self.isSingleNumber(name, in: files[0]) {
+            singles.append(name)
+        }
         let notes = try ArrayFile.notes(on: files[0])
-        for name in names {
-            let head = name.isEmpty ? "" : "\(name.onOneLine): "
+        var (findings, readable) = ([String](), [(line: Int, array: any NumberArray, doubts: [String])]())
+        for name in contents.arrays {
+            let head = name.isEmpty ? (files.count == 1 ? "array: " : "") : "\(name.onOneLine): "
             do throws(DatasetError) {
-                let data = try ArrayData(
-                    files: files, values: [name], conditions: singles.contains(name) ? [] : singles)
-                let doubt = data.doubts.filter { !notes.contains($0) }.map { "; \($0)" }.joined()
-                texts.append(head + data.summary + ", \(try range(of: data.values[0]))" + doubt)
+                if files.count == 1 {
+                    let array = try ArrayFile.open(files[0], array: name)
+                    readable.append((findings.count, array, []))
+                    findings.append(head + Self.sizes(of: array))
+                } else {
+                    // Single numbers in the files are taken for their conditions.
+                    let data = try ArrayData(
+                        files: files, values: [name], conditions: singles.contains(name) ? [] : singles)
+                    readable.append((findings.count, data.values[0], data.doubts.filter { !notes.contains($0) }))
+                    findings.append(head + data.summary)
+                }
             } catch {
                 guard case .badArray(_, let problem) = error, !name.isEmpty else { throw error }
-                texts.append(head + problem)
+                findings.append(head + problem)
             }
         }
-        return texts
+        for ((line, array, doubts), numbers) in zip(readable, try NumberRange.all(of: readable.map(\.array))) {
+            findings[line] += ", " + ([Self.text(numbers, of: array)] + doubts).joined(separator: "; ")
+        }
+        self.init(findings: findings + contents.closed + notes)
+    }
+
+    private static func sizes(of array: any NumberArray) -> String {
+        (array.isSingleNumber ? "a single number" : array.sizes.map(NumberText.count).joined(separator: " x "))
+            + (array.isReversed && array.sizes.count > 1 ? " (in MATLAB, in reverse)" : "")
     }
 
     /// False for arrays that cannot be used.
@@ -65,9 +56,8 @@ extension DataSurvey {
         }
     }
 
-    private static func range(of array: any NumberArray) throws(DatasetError) -> String {
+    private static func text(_ numbers: NumberRange, of array: any NumberArray) -> String {
         if let words = array.words { return "\(counted(words.count, "word")): \(words.listed())" }
-        let numbers = try NumberRange(array)
         func note(_ examples: NumberRange.Examples, _ fault: String) -> String {
             examples.first.map {
                 "; \(fault) in \(counted(examples.count, "example")), first in "
