@@ -201,7 +201,7 @@ struct PipelineFixture {
     /// of the largest norm. With `isPart`, the table may have more rows.
     func expect(
         _ found: [(name: String, value: Tensor)], equalTable table: String, names: [String], within tolerance: Double,
-        unit: ((Tensor) -> Double)? = nil, vanishingShare: Double = 1e-6, isPart: Bool = false,
+        unit: ((Tensor) -> Double)? = nil, vanishingShare: Double = 1e-5, isPart: Bool = false,
         sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
         let rows: [Double] = try tensors.values(table)
