@@ -239,17 +239,18 @@ package struct RealExamples {
         noiseFloor = TwoSampleClassifier.separability(data.rows, others.rows, seed: seed)
     }
 
-    /// Compares generated examples with the data, and lets a classifier try to tell them apart.
+    /// Compares generated examples with the data, and lets a classifier try to tell them apart. `further` are differences that
+    /// other tests have found.
     ///
     /// Traps: if the sets do not have the observables of `names`.
-    package func certificate(of generated: ObservedExamples) -> Certificate {
+    package func certificate(of generated: ObservedExamples, further: [String] = []) -> Certificate {
         let differences = ObservableDifferences(
             of: generated, data: data, others: others, names: names, conditionNames: conditionNames,
             conditionWords: conditionWords)
         return Certificate(
             separability: TwoSampleClassifier.separability(data.rows, generated.rows, seed: seed),
             noiseFloor: noiseFloor, observables: differences.observables, groups: differences.groups,
-            differences: differences.texts)
+            differences: differences.texts + further)
     }
 }
 

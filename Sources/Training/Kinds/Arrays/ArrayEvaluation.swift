@@ -87,18 +87,32 @@ extension ArrayKind {
         func distance(_ examples: ObservedExamples) throws -> Double? {
             count < needs.distance ? nil : try examples.frechetDistance(to: data)
         }
-        func measure(_ examples: ObservedExamples, networkCalls: Int) throws -> ArrayResult.Generator {
+        // Only the columns of a table are different quantities.
+        let columns = fields(of: transform)
+        func whole(_ rows: [ArrayData.Row]) -> [[Double]] { rows.map { $0.conditions + $0.values } }
+        lazy var combinations =
+            columns.values.allSatisfy { $0.width == 1 }
+            ? UnseenCombinations(
+                fields: columns.conditions + columns.values, reference: whole(learnt), heldOut: whole(heldOut)) : nil
+        func measure(_ examples: ObservedExamples, _ rows: [ArrayData.Row], networkCalls: Int) throws
+            -> ArrayResult.Generator
+        {
             .init(
                 networkCalls: networkCalls, frechetDistance: try distance(examples),
-                certificate: realExamples?.certificate(of: examples))
+                certificate: realExamples?.certificate(
+                    of: examples, further: combinations?.differences(of: whole(rows)) ?? []))
         }
         func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ChallengeFigures? {
             count < ShowerComparison.fewestShowers ? nil : try showers().flatMap { try comparison?.figures(of: $0) }
         }
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
-            teacher: try ranks.test(0) { try measure(teacher, networkCalls: generators.teacherSampler.networkCalls) },
-            student: try ranks.test(1) { try measure(student, networkCalls: generators.studentSampler.networkCalls) },
+            teacher: try ranks.test(0) {
+                try measure(teacher, made.teacher, networkCalls: generators.teacherSampler.networkCalls)
+            },
+            student: try ranks.test(1) {
+                try measure(student, made.student, networkCalls: generators.studentSampler.networkCalls)
+            },
             others: try ranks.test(2) { try distance(others) },
             both: ranks.test(2) {
                 count < needs.classifier
