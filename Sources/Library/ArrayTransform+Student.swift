@@ -17,18 +17,23 @@ extension ArrayTransform {
     }
 
     private var wrongCount: DMDError {
-        let names = conditionCount == 0 ? "" : ": " + conditionLimits.map(\.name).listed()
-        return .argument("conditions: this student needs \(conditionCount) numbers for each example\(names)")
+        guard conditionCount > 0 else {
+            return .argument("conditions: this student has learnt without data.conditions; give none")
+        }
+        let names = conditionLimits.map(\.name).listed()
+        return .argument("conditions: this student needs \(conditionCount) numbers for each example: \(names)")
     }
 
     /// The conditions that somebody has typed: numbers, and for a class its word. Throws: if one is neither.
     package func conditions(named texts: [String]) throws(DMDError) -> [Double] {
         guard texts.count == conditionCount else { throw wrongCount }
         var row: [Double] = []
-        for (limits, text) in zip(conditionLimits, texts) {
+        for (limits, typed) in zip(conditionLimits, texts) {
+            let text =
+                limits.words?.contains(typed) == true ? typed : String(typed.trimmingPrefix(while: \.isWhitespace))
             guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? Double(text) else {
                 throw .argument(
-                    "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \(limits.text)"
+                    "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \(conditionLimits.map(\.text).joined(separator: "; then "))"
                 )
             }
             row.append(number)

@@ -43,6 +43,22 @@ struct TableFileTests {
         #expect(data.doubts.joined().contains("format='table'"))
     }
 
+    @Test("True and False of a CSV file are booleans in files that have such a type")
+    func booleans() throws {
+        let folder = try DataFolder()
+        try "fired,x\nTrue,1\nFalse,2\nTrue,3\n".write(
+            toFile: folder.path + "/a.csv", atomically: true, encoding: .utf8)
+        let data = try ArrayData(path: folder.path + "/a.csv", values: [], conditions: [])
+        let file = TableFile(
+            data.valueFields.map { TableFile.Column($0) { Array([1, 0, 1][$0]) } }, count: 3, form: data.form)
+        for ending in ["csv", "npy", "npz", "h5"] {
+            try file.write(to: folder.path + "/b." + ending)
+            let again = try ArrayData(path: folder.path + "/b." + ending, values: [], conditions: [])
+            #expect(try columns(again)["fired"] == [1, 0, 1])
+            #expect(again.valueFields[0].words == (ending == "csv" ? ["False", "True"] : nil))
+        }
+    }
+
     @Test("Samples are the same kind of table as the data, or any other", arguments: fixtures)
     func writing(name: String) throws {
         let folder = try DataFolder()

@@ -150,6 +150,13 @@ struct TextTableTests {
         #expect { try open(text, values: ["x", "y"], conditions: ["x"]) } throws: { "\($0)".contains("name `x` twice") }
     }
 
+    @Test("An empty cell among words is a class, with a note")
+    func emptyWords() throws {
+        let data = try open(Data("kind,x\ne-,1\n,2\ne-,3\ngamma,4\n".utf8)).data
+        #expect(data.valueFields[0].words == ["", "e-", "gamma"])
+        #expect(data.doubts.joined().contains("column kind: its empty cells are a class of their own"))
+    }
+
     @Test("Columns of several files are paired by name, and classes by their words")
     func severalFiles() throws {
         let folder = try DataFolder([

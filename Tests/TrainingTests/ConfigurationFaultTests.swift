@@ -289,7 +289,7 @@ struct ConfigurationFaultTests {
                 "data.imageChannels: a picture cannot have 4 channels; use 1 (grey) or 3 (colour)"
             ),
             (
-                "data: {source: a.csv, resolution: 28}\nnetwork: {channelMultipliers: [1, 4, 4, 4], attentionResolutions: []}",
+                "data: {source: a.idx, resolution: 28}\nnetwork: {channelMultipliers: [1, 4, 4, 4], attentionResolutions: []}",
                 "28 cannot be halved 3 times for 4 network.channelMultipliers; use 24 or 32, or at most 3 multipliers"
             ),
             ("data: {resolution: 16}\nnetwork: {attentionResolutions: [8]}", "digits are 8x8, 1 channel, 10 classes"),
@@ -330,11 +330,12 @@ struct ConfigurationFaultTests {
     func allTogether() {
         let found = faults(
             "distil:\n  ration: 5\n  batch: many\n  minIndex: 900\nteacher:\n  batch: 63\nlaunch: 3",
-            overrides: ["distil.ganWeight=-1", "nonsense"])
+            overrides: ["distil.ganWeight=-1", "nonsense", "data.values=[E [MeV]]"])
         #expect(
             found.map { $0.prefix { $0 != ";" } } == [
                 "x.yaml:8: launch: is a section",
                 "--set nonsense: is not section.key=value",
+                "--set data.values=[E [MeV]]: the value is not YAML",
                 "x.yaml:3: distil.ration: unknown key",
                 "x.yaml:4: distil.batch: \"many\" is not a whole number",
                 "--set: distil.ganWeight: -1.0 is negative",

@@ -17,7 +17,7 @@ struct ExitStatusTests {
             (DatasetError.labelsNotNamed(source: "a"), .badConfiguration),
             (DatasetError.countsDiffer(first: "a", firstCount: 1, second: "b", secondCount: 2), .badData),
             (EvaluationError.tooFewSamples(count: 1, needed: 2, features: 1), .badConfiguration),
-            (EvaluationError.featuresNotFinite, .unexpectedFailure),
+            (EvaluationError.featuresNotFinite, .badData),
             (CheckpointError.locked(path: "a", owner: "b"), .runFolderUnusable),
             (CheckpointError.damaged(path: "a", reason: "b"), .badData),
             (MessagingError.portInUse("a"), .unavailable),

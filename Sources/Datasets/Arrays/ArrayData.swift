@@ -181,7 +181,11 @@ package struct ArrayData: Sendable {
     }
 
     /// What to do if the files leave a doubt about their meaning, and what was left out.
-    package var doubts: [String] { [doubtAboutLayout].compactMap(\.self) + (origin?.notes ?? []) }
+    package var doubts: [String] {
+        let withGaps = (values + conditions).filter { $0.words?.contains("") == true }
+        return [doubtAboutLayout].compactMap(\.self) + (origin?.notes ?? [])
+            + withGaps.map { "\($0.name): its empty cells are a class of their own" }
+    }
 
     private var doubtAboutLayout: String? {
         if let origin, let other = origin.otherLayout, origin.isReversed {

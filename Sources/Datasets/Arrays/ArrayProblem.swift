@@ -10,7 +10,7 @@ struct ArrayProblem: Error, Equatable {
         "it holds words, but not as a column with one for each example; save it as such, or save a number for each")
     static let manyWords = ArrayProblem(
         "it holds too many different words to be classes (at most \(WordCoder.mostWords), and half as many as rows); "
-            + "save numbers without units or signs of per cent, or leave it out")
+            + "save numbers without units or signs of per cent, and dates as seconds, or leave it out")
     static let objects = ArrayProblem(
         "it holds Python's objects, such as texts or lists of different lengths; save texts with astype(str), and fill "
             + "lists up to one length")

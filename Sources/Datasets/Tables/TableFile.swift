@@ -50,7 +50,7 @@ package struct TableFile {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             let ending = ArrayFile.ending(ofText: path)
             guard Self.textEndings.contains(ending) || ending == "npy" || ending == "npz" else {
-                guard writeHDF5(to: temporary) else {
+                guard withBooleans.writeHDF5(to: temporary) else {
                     throw .system(operation: "write", path: path, reason: "HDF5 refuses; is the disk full?")
                 }
                 return
@@ -64,14 +64,24 @@ package struct TableFile {
                 isWritten = isWritten && gzfwrite(bytes, 1, bytes.count, file) == bytes.count
             }
             switch ending {
-            case "npy": writeNPY(columns, isStructured: form != nil || columns.count > 1, write)
-            case "npz": writeNPZ(write)
+            case "npy": writeNPY(withBooleans.columns, isStructured: form != nil || columns.count > 1, write)
+            case "npz": withBooleans.writeNPZ(write)
             default: writeText(dialect(ending: ending), write)
             }
             guard gzclose(file) == Z_OK, isWritten else {
                 throw .system(operation: "write", path: path, reason: systemErrorText())
             }
         }
+    }
+
+    /// Text has booleans as words, and other files have a type for them.
+    private var withBooleans: Self {
+        guard case .text = form?.container else { return self }
+        let typed = columns.map { column in
+            column.field.words?.map { $0.lowercased() } == ["false", "true"]
+                ? Column(Field(name: column.field.name, kind: .bool), numbers: column.numbers) : column
+        }
+        return Self(typed, count: count, form: form)
     }
 
     /// Passes on the rows of some columns as records, a batch at a time.

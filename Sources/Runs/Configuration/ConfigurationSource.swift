@@ -41,7 +41,11 @@ struct ConfigurationSource {
         }
         guard let root, !root.isEmpty else { return }
         guard let sections = root.mapping else {
-            faults.append(fault(at: root, key: "", "the file has no sections; begin with \"run: {name: digits}\""))
+            faults.append(
+                fault(
+                    at: root, key: "",
+                    "the file has no sections; begin with \"run: {name: digits}\", or for a table of events use `dmd2 run table --set data.source=FILE`"
+                ))
             return
         }
         for (sectionNode, content) in sections {
@@ -65,10 +69,11 @@ struct ConfigurationSource {
         let key = String(parts[0])
         // A shell passes KEY="" on as KEY=, which is not a value in YAML.
         guard parts.count == 2, let node = try? Yams.compose(yaml: parts[1].isEmpty ? "''" : String(parts[1])) else {
-            faults.append(
-                ConfigurationFault(
-                    location: "--set \(text)", key: "",
-                    problem: "is not section.key=value; for example --set distil.ratio=5"))
+            let problem =
+                parts.count == 2
+                ? "the value is not YAML; put names with brackets, colons or commas into quotes, as in [\"E [MeV]\", eta]"
+                : "is not section.key=value; for example --set distil.ratio=5"
+            faults.append(ConfigurationFault(location: "--set \(text)", key: "", problem: problem))
             return
         }
         entries.removeAll { $0.key == key }

@@ -119,7 +119,13 @@ struct CheckpointExportCommand: ParsableCommand {
             StandardError.write("dmd2: \(ranges); for other conditions the student returns the status 1 or 2\n")
         }
         if student.needsDouble {
-            let cure = isC ? "call the functions that end in _double" : "the model takes or returns float64"
+            let needs = try kind.transform()?.needsFloat64
+            let wide = [needs?.conditions == true ? "conditions" : nil, needs?.values == true ? "examples" : nil]
+                .compactMap(\.self)
+            let cure =
+                isC
+                ? "call the functions that end in _double"
+                : "only the model's \(wide.joined(separator: " and ")) are float64"
             StandardError.write("dmd2: float32 cannot hold the numbers of these data; \(cure)\n")
         }
     }

@@ -114,7 +114,8 @@ struct SampleCommand: ParsableCommand {
         }
         if let output, format == nil {
             throw ValidationError(
-                "--output \(output) does not end in .png, .tif, .safetensors, .h5, .csv, .tsv, .npy, .npz or /")
+                "--output \(output) does not end in .png, .tif, .safetensors or / for images, nor in .csv, .tsv, .txt, .csv.gz, .npy, .npz or .h5 for events"
+            )
         }
         if prompts.areGiven {
             if labels != nil { throw ValidationError("--labels and --prompt do not go together; leave one out") }
