@@ -129,6 +129,13 @@ let package = Package(
                 "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", yams, logging,
             ]),
         // Level 7
+        module(
+            "Recipe",
+            [
+                "DMDTraining", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDevices",
+                "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+            ]),
+        // Level 8
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
         program(
             "dmd2-coordinator",
@@ -136,7 +143,8 @@ let package = Package(
         program(
             "dmd2-worker",
             [
-                "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
+                "DMDRecipe", "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors",
+                "DMDKernels",
                 "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
                 argumentParser, logging, subprocess, systemPackage,
             ], settings),
@@ -178,18 +186,26 @@ let package = Package(
                 "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
                 "DMDTrainingTestSupport", logging,
             ]),
+        tests(
+            "Recipe",
+            [
+                "DMDRecipe", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
+                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+                "DMDTrainingTestSupport",
+            ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(
             "dmd2-worker",
             [
-                "dmd2-worker", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
+                "dmd2-worker", "DMDRecipe", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels",
                 "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTrainingTestSupport",
                 logging,
             ]),
         tests(
             "Extension",
             [
-                "dmd2-worker", "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels",
+                "dmd2-worker", "DMDRecipe", "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors",
+                "DMDKernels",
                 "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
             ]),
         tests(

@@ -14,6 +14,9 @@ extension Coordinator {
         /// The published checkpoints, on the same clock.
         package var checkpoints: PublishedCheckpoints
 
+        /// How often each stage has lowered its learning rates after a collapse.
+        package var setbacks: [String: Int] = [:]
+
         package init(
             lastLaunchNumber: Int = 0, ratios: [String: RatioSchedule] = [:], reached: [String: Int] = [:],
             updates: [String: StudentHistory] = [:], time: TimeLedger = TimeLedger(),

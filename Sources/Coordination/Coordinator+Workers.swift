@@ -162,9 +162,20 @@ extension Coordinator {
         }
     }
 
-    /// Ends the run and goes back to the newest checkpoint that was made before things went wrong.
+    /// Goes back to the newest checkpoint that was made before things went wrong. From there the stage goes on with lower
+    /// learning rates, as often as it may. Then the run ends.
     private mutating func rollBack(_ collapse: Collapse, at now: Double) -> [Effect] {
-        [withdraw(collapse), .log(collapse.description)]
-            + supervise(.collapsed(reason: collapse.description), at: now)
+        let (effects, setbacks) = (
+            [withdraw(collapse), .log(collapse.description)], progress.setbacks[collapse.stage, default: 0] + 1
+        )
+        guard setbacks <= setbackBudget else {
+            return effects + supervise(.collapsed(reason: collapse.description), at: now)
+        }
+        progress.setbacks[collapse.stage] = setbacks
+        let reason =
+            "\(collapse.description); its learning rates are now 1/\(progress.rateDivisor(of: collapse.stage)) of the configured ones "
+            + "(setback \(setbacks) of at most \(setbackBudget))"
+        return effects + [note(.ratesLowered(stage: collapse.stage, setbacks: setbacks))]
+            + supervise(.setback(reason: reason), at: now)
     }
 }

@@ -71,6 +71,8 @@ package struct Coordinator: Sendable {
     let runName: String
     let pid: Int32
     let limits: Membership.Limits
+    /// How often a stage may go on after a collapse.
+    let setbackBudget: Int
     var supervisor: Supervisor
     var progress: RunProgress
     var membership: Membership
@@ -106,6 +108,7 @@ package struct Coordinator: Sendable {
     /// coordinator died.
     package init(
         runName: String, pid: Int32, hosts: HostPool, ownHosts: Set<String> = [], restartBudget: Int?,
+        setbackBudget: Int = 0,
         history: History = History(), resuming launch: OrphanedLaunch? = nil,
         limits: Membership.Limits = Membership.Limits(), at now: Double = 0
     ) {
@@ -114,9 +117,11 @@ package struct Coordinator: Sendable {
         self.hosts = hosts
         self.ownHosts = ownHosts
         self.limits = limits
+        self.setbackBudget = setbackBudget
         time = history.time
         checkpoints = history.checkpoints
         progress = RunProgress(ratios: history.ratios, reached: history.reached, histories: history.updates)
+        progress.setbacks = history.setbacks
         guard let launch else {
             supervisor = Supervisor(lastLaunchNumber: history.lastLaunchNumber, restartBudget: restartBudget)
             placement = RankPlacement(ranksHere: 0)

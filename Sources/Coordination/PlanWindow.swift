@@ -71,6 +71,8 @@ package struct PlanWindow: Codable, Equatable, Sendable {
     /// workers leave. The stage is not finished.
     package var stopsAtEnd: Bool
     package var finishesStage: Bool
+    /// What the learning rates are multiplied by after a collapse; nil before the first.
+    package var rateFactor: Double?
 
     package init(
         stage: String, firstStep: Int, kinds: [StepKind], checkpointAfter: [Int] = [], stopsAtEnd: Bool = false,

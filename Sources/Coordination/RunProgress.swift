@@ -17,6 +17,11 @@ package struct RunProgress: Sendable {
     /// The collapse that ended the stage before its goal, or nil.
     package private(set) var collapse: Collapse?
 
+    /// How often each stage has gone on after a collapse.
+    var setbacks: [String: Int] = [:]
+    /// Each setback divides the learning rates by this.
+    static let setbackDivisor = 3
+
     /// The progress of the stage with a student when it was left. The status shows it in the stages after it.
     private struct Distillation {
         var ratios: RatioSchedule
@@ -146,7 +151,14 @@ package struct RunProgress: Sendable {
         }
         let planned: [JournalEntry] =
             grant.isNew ? [.planGranted(launchNumber: launchNumber, window: grant.window)] : []
-        return .granted(grant.window, decided + planned)
+        var window = grant.window
+        window.rateFactor = setbacks[stage] == nil ? nil : 1 / Double(rateDivisor(of: stage))
+        return .granted(window, decided + planned)
+    }
+
+    /// What the learning rates of a stage are divided by.
+    func rateDivisor(of stage: String) -> Int {
+        (0..<setbacks[stage, default: 0]).reduce(1) { divisor, _ in divisor * Self.setbackDivisor }
     }
 
     private mutating func decideRatio(launchNumber: Int) -> [JournalEntry] {

@@ -50,6 +50,8 @@ package struct Supervisor: Sendable {
         case resizeWanted(reason: String)
         /// Training has collapsed, so further steps are useless.
         case collapsed(reason: String)
+        /// Training has collapsed, and another launch goes on from an earlier state. This restart does not count.
+        case setback(reason: String)
         /// The workers could not be launched at all.
         case launchImpossible(ExitStatus, reason: String)
         /// All processes of this launch have ended.
@@ -120,6 +122,7 @@ package struct Supervisor: Sendable {
     private var reportedFailure: (exitCode: Int32, reason: String)?
     private var finishedAt: Double?
     private var collapse: String?
+    private var setback: String?
     private var stopCause: StopCause?
     private var hasNothingToSave = false
     private var hasBeenComplete = false
@@ -187,6 +190,9 @@ package struct Supervisor: Sendable {
             return []
         case .collapsed(let reason):
             collapse = collapse ?? reason
+            return reap(reason: reason, at: now)
+        case .setback(let reason):
+            setback = reason
             return reap(reason: reason, at: now)
         case .launchImpossible(let status, let reason): return launchImpossible(status, reason, at: now)
         case .processesEnded(let ended, let processEnd, let detail, let culprit):
@@ -277,6 +283,11 @@ package struct Supervisor: Sendable {
         _ processEnd: ProcessEnd, detail: String, culprit: Culprit, at now: Double
     ) -> [Effect] {
         if let collapse { return end(.collapsed, collapse) }
+        if let reason = setback.take() {
+            guard stopCause == nil else { return end(.stoppedResumable, reason) }
+            (lastCause, finishedAt, state) = (reason, nil, .backingOff(until: now))
+            return launch(at: now)
+        }
         if finishedAt != nil, processEnd == .exited(code: 0) { return end(.done, "finished") }
         let cause = describe(processEnd, detail: detail, culprit: culprit)
         switch state {

@@ -124,3 +124,41 @@ package func featureDistance(
     guard let slope = copy.slot?.gradient else { preconditionFailure("featureDistance: no gradient at the images") }
     return LossGradient(loss: loss.loss, gradient: slope)
 }
+
+/// The energy distance between two sets of rows (Székely and Rizzo 2013), without the term that only depends on the real ones,
+/// and its derivative by the generated ones. Each real row draws all generated ones, however far, so rare kinds are not forgotten.
+///
+/// Formula: 2 mean |x - r| - mean |x - x'|, over all pairs of different rows. Shapes: `[N, K]` and `[M, K]`.
+package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradient {
+    let (count, width) = (generated.shape[0], generated.shape[1])
+    func squares(_ rows: Tensor) -> [Float] {
+        (0..<rows.shape[0]).map { rows.buffer[$0 * width..<($0 + 1) * width].reduce(0) { $0 + $1 * $1 } }
+    }
+    let own = squares(generated)
+    /// The sum of the distances to other rows, and the sum of the unit vectors from them.
+    func distances(to others: Tensor, areOwn: Bool) -> (sum: Double, directions: Variable) {
+        let (inverses, theirs) = (product(generated, others, transposed: true), areOwn ? own : squares(others))
+        var (sum, totals) = (0.0, [Float](repeating: 0, count: count))
+        for row in 0..<count {
+            let line = inverses.pointer + row * theirs.count
+            var rowSum: Float = 0
+            for (column, square) in theirs.enumerated() {
+                let distance = max(1e-4, own[row] + square - 2 * line[column]).squareRoot()
+                let isItself = areOwn && column == row
+                line[column] = isItself ? 0 : 1 / distance
+                rowSum += isItself ? 0 : distance
+                totals[row] += line[column]
+            }
+            sum += Double(rowSum)
+        }
+        let pulled = Variable(product(inverses, others, transposed: false))
+        return (sum, blend(Variable(generated), totals, pulled, totals.map { _ in -1 }))
+    }
+    let (between, within) = (distances(to: real, areOwn: false), distances(to: generated, areOwn: true))
+    let (pairs, ownPairs) = (Float(count * real.shape[0]), Float(max(1, count * (count - 1))))
+    return LossGradient(
+        loss: 2 * Float(between.sum) / pairs - Float(within.sum) / ownPairs,
+        gradient: blend(
+            between.directions, own.map { _ in 2 / pairs }, within.directions, own.map { _ in -2 / ownPairs }
+        ).value)
+}

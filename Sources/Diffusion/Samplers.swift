@@ -144,8 +144,6 @@ package struct HeunSampler: TeacherSampler {
 ///
 /// Normal data with the deviation d do not move along this path, so few steps suffice for data that are nearly such. In sigma
 /// their path is curved, and ``HeunSampler`` with 18 steps makes them 5% too wide.
-///
-/// Formula, for y = x cos θ: dy/dθ = (y cos θ - D) / sin θ.
 package struct TrigFlowSampler: TeacherSampler {
     private let steps: Int
     private let guidance: Float
@@ -162,26 +160,84 @@ package struct TrigFlowSampler: TeacherSampler {
         _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
         atStop: (Tensor) -> Void
     ) -> Tensor {
-        let deviation = Double(denoiser.preconditioning.sigmaData)
-        func each(_ value: Double) -> [Float] { [Float](repeating: Float(value), count: noise.shape[0]) }
-        func angle(_ sigma: Float) -> Double { atan(Double(sigma) / deviation) }
-        func slope(_ y: Variable, _ sigma: Float) -> Variable {
-            let (x, angle) = (scale(y, bySample: each(1 / cos(angle(sigma)))), angle(sigma))
-            let denoised = denoiser.guided(
-                x, sigma: each(Double(sigma)), condition: condition, scale: guidance, .frozen(weights))
-            return blend(y, each(1 / tan(angle)), denoised, each(-1 / sin(angle)))
-        }
+        let path = AnglePath(denoiser: denoiser, weights: weights, condition: condition, guidance: guidance)
         let top = denoiser.schedule.samplingSigmas(steps)[0]
-        let levels = (1..<steps).map { Float(deviation * tan(angle(top) * Double($0) / Double(steps))) }
+        let levels = (1..<steps).map { Float(path.deviation * tan(path.angle(top) * Double($0) / Double(steps))) }
         let sigmas = Set([top] + levels + stops).sorted(by: >)
-        var y = scale(Variable(noise), bySample: each(deviation))
+        var y = path.start(noise)
         for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
-            if stops.contains(sigma) { atStop(scale(y, bySample: each(1 / cos(angle(sigma)))).value) }
-            let (step, first) = (angle(next) - angle(sigma), slope(y, sigma))
-            let euler = blend(y, each(1), first, each(step))
-            y = next > 0 ? blend(y, each(1), add(first, slope(euler, next)), each(step / 2)) : euler
+            if stops.contains(sigma) { atStop(path.noisy(y, sigma).value) }
+            let (step, first) = (path.angle(next) - path.angle(sigma), path.slope(y, sigma))
+            let euler = blend(y, path.each(1), first, path.each(step))
+            y = next > 0 ? blend(y, path.each(1), add(first, path.slope(euler, next)), path.each(step / 2)) : euler
         }
         return y.value
+    }
+}
+
+/// The method of Adams and Bashforth on the path of ``TrigFlowSampler``: second order with one call a step.
+///
+/// Its levels are quantiles of a distribution of ln sigma that is half as wide again as the teacher's in training. So it has steps
+/// where rare, strong features are decided, far above the deviation of the data.
+///
+/// Formula, with the slope v of that sampler and the step h: y' = y + h (v + (v - v₋) h / (2 h₋)), where ₋ is the step before.
+package struct MultistepSampler: TeacherSampler {
+    private let levels: [Float]
+    private let guidance: Float
+
+    /// `logSigma` is the normal distribution of ln sigma in the teacher's training. Traps: with fewer than two steps.
+    package init(steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double)) {
+        precondition(steps >= 2, "MultistepSampler: \(steps) steps")
+        // A logistic distribution is near the normal one, and has simple quantiles.
+        levels = (1..<steps).map {
+            Float(exp(logSigma.mean + 1.5 * logSigma.deviation * log(Double($0) / Double(steps - $0)) / 1.7))
+        }
+        self.guidance = guidance
+    }
+
+    package var networkCalls: Int { (levels.count + 1) * (guidance == 1 ? 1 : 2) }
+
+    package func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
+        atStop: (Tensor) -> Void
+    ) -> Tensor {
+        let path = AnglePath(denoiser: denoiser, weights: weights, condition: condition, guidance: guidance)
+        let top = denoiser.schedule.samplingSigmas(2)[0]
+        // A step that is much shorter than the next would spoil the difference of the slopes.
+        let own = levels.filter { level in level < top && stops.allSatisfy { abs(log(level / $0)) > 0.1 } }
+        let sigmas = Set([top] + own + stops).sorted(by: >)
+        var y = path.start(noise)
+        var before: (slope: Variable, step: Double)?
+        for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
+            if stops.contains(sigma) { atStop(path.noisy(y, sigma).value) }
+            let (step, slope) = (path.angle(next) - path.angle(sigma), path.slope(y, sigma))
+            let mean = before.map {
+                let share = min(1, step / (2 * $0.step))
+                return blend(slope, path.each(1 + share), $0.slope, path.each(-share))
+            }
+            y = blend(y, path.each(1), mean ?? slope, path.each(step))
+            before = (slope, step)
+        }
+        return y.value
+    }
+}
+
+/// The path y = x cos θ of a teacher's samples, with θ = atan(s / sigmaData).
+private struct AnglePath {
+    let denoiser: Denoiser, weights: NetworkWeights, condition: Condition, guidance: Float
+
+    var deviation: Double { Double(denoiser.preconditioning.sigmaData) }
+    func each(_ value: Double) -> [Float] { [Float](repeating: Float(value), count: condition.count) }
+    func angle(_ sigma: Float) -> Double { atan(Double(sigma) / deviation) }
+    func start(_ noise: Tensor) -> Variable { scale(Variable(noise), bySample: each(deviation)) }
+    /// x at a level.
+    func noisy(_ y: Variable, _ sigma: Float) -> Variable { scale(y, bySample: each(1 / cos(angle(sigma)))) }
+
+    /// dy/dθ = (y cos θ - D) / sin θ.
+    func slope(_ y: Variable, _ sigma: Float) -> Variable {
+        let denoised = denoiser.guided(
+            noisy(y, sigma), sigma: each(Double(sigma)), condition: condition, scale: guidance, .frozen(weights))
+        return blend(y, each(1 / tan(angle(sigma))), denoised, each(-1 / sin(angle(sigma))))
     }
 }
 

@@ -176,7 +176,7 @@ extension Distillation.Recipe {
         configuration.studentSigmas = studentSigmas.map(Double.init)
         (configuration.minIndex, configuration.maxIndex) = (comparedLevels.lowerBound, comparedLevels.upperBound)
         configuration.teacherGuidance = Double(teacherGuidance)
-        configuration.ganWeight = Double(discriminatorWeight)
+        configuration.ganWeight = .fixed(Double(discriminatorWeight))
         configuration.emaDecay = Double(averageDecay)
         configuration.seed = seed
         return configuration

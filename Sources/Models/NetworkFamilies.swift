@@ -14,6 +14,8 @@ extension NetworkConfiguration.NetworkType {
     package static let mlp = Self(family: MLPFamily())
     /// The diffusion transformer of Peebles and Xie 2023, for pictures and arrays with any number of axes.
     package static let dit = Self(family: DiTFamily())
+    /// A lean U-Net for pictures and arrays of any size, with any number of axes.
+    package static let grid = Self(family: GridFamily())
 
     /// The U-Net of a Stable Diffusion folder. It can be built once the folder is read.
     package static let stableDiffusion = Self(family: StableDiffusionFamily())
@@ -24,7 +26,7 @@ extension NetworkConfiguration.NetworkType {
     /// The transformer of a published model, such as Stable Diffusion 3. It can be built once the folder is read.
     package static let transformer2D = Self(family: LatentTransformerFamily())
 
-    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, stableDiffusion, unet2D, transformer2D])
+    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, grid, stableDiffusion, unet2D, transformer2D])
 
     /// Makes a family known to configurations.
     ///
@@ -68,8 +70,8 @@ extension NetworkConfiguration {
     /// The faults that the kind of network finds. Only a configuration without faults can be built.
     package var faults: [NetworkFault] {
         if !sizeFaults.isEmpty { return sizeFaults }
-        if !patch.isEmpty, backbone != .dit {
-            return [NetworkFault("network.patch", "is for network.type dit; leave it out")]
+        if !patch.isEmpty, !backbone.family.readsPatches {
+            return [NetworkFault("network.patch", "is for network.type dit and grid; leave it out")]
         }
         return seesArraysAsImages ? arrayFaults : backbone.family.faults(in: self)
     }

@@ -15,6 +15,9 @@ package protocol NetworkFamily: Sendable {
     /// True if the network reads ``NetworkConfiguration/arraySizes`` itself. Others get an array as an image.
     var readsArrays: Bool { get }
 
+    /// True if the network reads ``NetworkConfiguration/patch``.
+    var readsPatches: Bool { get }
+
     /// Finds the faults of a configuration of this kind, the most important first. Only a configuration without faults
     /// is built.
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault]
@@ -27,6 +30,7 @@ extension NetworkFamily {
     package var isReadFromFolder: Bool { false }
     package var readsEncodedTexts: Bool { false }
     package var readsArrays: Bool { false }
+    package var readsPatches: Bool { false }
 }
 
 /// A value that a kind of network cannot have.

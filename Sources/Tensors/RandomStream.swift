@@ -18,6 +18,7 @@ package enum RandomPurpose: UInt32, Sendable, CaseIterable {
     case mixtureComponent, mixturePosition
     case checkNoise
     case latentNoise
+    case observableIndex, observableNoise
 }
 
 /// Random numbers as a function of the run's seed, a purpose, a step, a global sample index and a draw. They do not

@@ -87,20 +87,23 @@ package func joinTokens(_ a: Variable, _ b: Variable) -> Variable {
 package struct Selection: Sendable {
     private let forward: Gather, backward: Gather
 
-    /// Element i of the result is element `places[i]` of a sample with `count` elements. Nil makes a 0.
-    package init(_ places: [Int?], of count: Int) {
-        forward = Gather(places.map { $0.map { [$0] } ?? [] }, of: count)
+    /// Element i of the result is element `places[i]` of a sample with `count` elements. Nil makes a 0. An element is
+    /// `width` neighbouring numbers, such as the channels of a pixel.
+    package init(_ places: [Int?], of count: Int, width: Int = 1) {
+        forward = Gather(places.map { $0.map { [$0] } ?? [] }, of: count, width: width)
         var readers = [[Int]](repeating: [], count: count)
         for case (let reader, let place?) in places.enumerated() { readers[place].append(reader) }
-        backward = Gather(readers, of: places.count)
+        backward = Gather(readers, of: places.count, width: width)
     }
 
-    /// Shapes: x `[N, ...]`, result `[N, places]`, of one type.
+    /// Shapes: x `[N, ...]`, result `[N, places · width]`, of one type.
     package func callAsFunction(_ x: Variable) -> Variable {
         let (slot, shape) = (x.slot, x.shape)
-        precondition(shape.countPerSample == forward.sourceCount, "Selection of \(forward.sourceCount): \(shape)")
+        precondition(
+            shape.countPerSample == forward.sourceCount * forward.width, "Selection of \(forward.sourceCount): \(shape)"
+        )
         func gathered(_ kernel: Gather, _ source: Tensor) -> Tensor {
-            let y = Tensor(uninitialized: Shape(shape[0], kernel.count), source.elementType)
+            let y = Tensor(uninitialized: Shape(shape[0], kernel.count * kernel.width), source.elementType)
             kernel(source.activations, into: y.activations, samples: shape[0])
             return y
         }

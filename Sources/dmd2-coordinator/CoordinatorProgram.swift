@@ -83,7 +83,8 @@ struct CoordinatorProgram: ~Copyable {
             } ?? HostPool(ranksHere: launch.ranks)
         return Coordinator(
             runName: configuration.run.name, pid: getpid(), hosts: pool, ownHosts: ThisMachine.names,
-            restartBudget: configuration.coordinator.maxRestartsWithoutProgress, history: history, resuming: resuming,
+            restartBudget: configuration.coordinator.maxRestartsWithoutProgress,
+            setbackBudget: configuration.coordinator.setbacks, history: history, resuming: resuming,
             at: monotonicSeconds())
     }
 

@@ -3,6 +3,7 @@ import DMDCommunication
 import DMDCoordination
 import DMDFiles
 import DMDKernels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining

@@ -611,6 +611,36 @@ import Testing
         #expect(message.hasPrefix("distil collapsed at step 17 (student update 18): the images are constant"))
     }
 
+    @Test("With setbacks left, a collapse leads to a new launch with lower rates, and does not count as a restart")
+    func setbacks() {
+        coordinator = Coordinator(
+            runName: "digits", pid: 7, hosts: HostPool(ranksHere: 2), restartBudget: 0, setbackBudget: 2)
+        _ = coordinator.handle(.started, at: 0)
+        let stage = StageDeclaration(
+            name: "teacher", index: 0, count: 1, goal: .steps(count: 100), checkpointInterval: 10, windowSteps: 8)
+        let broken = Heartbeat(
+            stage: "teacher", step: 8, phase: .training,
+            metrics: [MetricRow(stage: "teacher", step: 7, name: "loss", value: .nan)])
+        var (factors, last) = ([Double?](), nil as Coordinator.Effect?)
+        for launch in 1...3 {
+            for rank in 0..<2 {
+                _ = tell(.hello(host: "a", pid: Int32(rank + 1), ranks: 2), rank: rank, launchNumber: launch)
+            }
+            _ = tell(.beginStage(stage: stage), launchNumber: launch)
+            for case .plan(let window) in replies(
+                tell(.planRequest(stage: "teacher", firstStep: 0), launchNumber: launch))
+            {
+                factors.append(window.rateFactor)
+            }
+            #expect(
+                tell(.heartbeat(heartbeat: broken), launchNumber: launch).contains(
+                    .withdraw(stage: "teacher", after: 6)))
+            last = coordinator.handle(.processesEnded(launchNumber: launch, .exited(code: 143), detail: ""), at: 3).last
+        }
+        #expect(factors == [nil, 1.0 / 3, 1.0 / 9])
+        #expect(last == .supervise(.end(.collapsed, message: "teacher collapsed at step 7: loss is nan")))
+    }
+
     @Test("If a checkpoint is being published when a collapse is noticed, it is set aside too")
     func lateCheckpoint() {
         beginAtRatioOne()

@@ -7,13 +7,29 @@ import Testing
 extension ProgramTests {
     /// A run that goes wrong is ended, its cause named, and left where it was still sound.
     struct CollapseTests {
-        @Test("Learning rates fifty times too large end the run with 94 and its cause, back at its last good state")
+        private static let tooLarge = [
+            "distil.ratio=1", "distil.ganWeight=0", "distil.criticGanWeight=0", "distil.studentUpdates=200",
+            "distil.studentLearningRate=0.02", "distil.criticLearningRate=0.04",
+        ]
+
+        @Test("A run with learning rates fifty times too large lowers them until it ends well, and says so")
+        func setbacks() async throws {
+            let sandbox = try Sandbox()
+            let settings = Self.tooLarge + ["distil.studentUpdates=60", "coordinator.setbacks=5"]
+            let outcome = try await sandbox.run(
+                "dmd2", ["run", sandbox.configuration, "--until", "distil"] + settings.flatMap { ["--set", $0] })
+            #expect(
+                outcome.exitCode == 0 && outcome.errors.contains("are now 1/3 of the configured ones"), "\(outcome)")
+            let journal = try LiveRun(folder: sandbox.runFolder).journal()
+            let setbacks = try journal.events().count { $0.kind == "rates_lowered" }
+            #expect(try journal.launches().count == 1 + setbacks)
+            #expect(try journal.history().setbacks == ["distil": setbacks])
+        }
+
+        @Test("Without setbacks, they end the run with 94 and its cause, back at its last good state")
         func largeLearningRates() async throws {
             let sandbox = try Sandbox()
-            let settings = [
-                "distil.ratio=1", "distil.ganWeight=0", "distil.criticGanWeight=0", "distil.studentUpdates=200",
-                "distil.studentLearningRate=0.02", "distil.criticLearningRate=0.04",
-            ]
+            let settings = Self.tooLarge + ["coordinator.setbacks=0"]
             let outcome = try await sandbox.run(
                 "dmd2", ["run", sandbox.configuration] + settings.flatMap { ["--set", $0] })
             #expect(outcome.exitCode == DMDCoordination.ExitStatus.collapsed.rawValue, "\(outcome.errors)")

@@ -55,6 +55,7 @@ private func elementwiseCases(_ type: ElementType) -> [KernelCase] {
         },
         writing(30) { Elementwise.sumOfPixelProducts(a, b, into: $0.floats, samples: 2, pixels: 10, channels: 15) },
         writing(8, type) { Gather([[149], [], [3, 0, 3], [7]], of: 150)(a, into: $0, samples: 2) },
+        writing(150, type) { Gather([[5], [], [3, 0, 3]], of: 6, width: 25)(a, into: $0, samples: 2) },
         writing(6, type) { Gather([[5], [2], [5]], of: 150)(a, into: $0, samples: 2) },
     ]
 }

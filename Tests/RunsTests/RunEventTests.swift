@@ -77,6 +77,7 @@ import Testing
             "collapsed",
             ["stage": "distil", "step": "9", "cause": "loss is nan", "last_sound_step": "8", "student_updates": "3"]
         ),
+        (.ratesLowered(stage: "distil", setbacks: 2), "rates_lowered", ["stage": "distil", "setbacks": "2"]),
         (
             .rolledBack(stage: "distil", toStep: 4, withdrawn: "8 6"), "rolled_back",
             ["stage": "distil", "to_step": "4", "withdrawn": "8 6"]

@@ -41,7 +41,7 @@ struct SharedOptimizerTests {
             try steps.take($0, kinds[$0], next: $0 + 1 < range.upperBound ? kinds[$0 + 1] : nil)
         }
         #expect(metrics.allSatisfy { !$0.name.hasPrefix("gradient_norm") || $0.value > 1e-4 })
-        return try metrics.map { "\($0)" } + [StageState(networks: stage.networks).weightsHash(steps)]
+        return try metrics.map { "\($0)" } + [StageState(stage).weightsHash(steps)]
     }
 
     private static func train(
@@ -99,7 +99,7 @@ struct SharedOptimizerTests {
             _ = try Self.train(stage, 0..<2, link)
             let control: any ControlLink =
                 communicator.rank == 0 ? ScriptedControl(runFolder: folder) : UnheardRank(launchNumber: 1)
-            let state = StageState(networks: stage.networks)
+            let state = StageState(stage)
             try CheckpointSaver(stage: stage.name, communicator: communicator, control: control) { _, _ in }
                 .saveAtEnd(
                     step: 2, metadata: state.metadata, in: SharedPlace(state, store: store, communicator),
@@ -115,7 +115,7 @@ struct SharedOptimizerTests {
                 try FileManager.default.copyItem(atPath: "\(checkpoint.folder)/\(name)", toPath: "\(own)/\(name)")
             }
             let stage = try stage(communicator)
-            try StageState(networks: stage.networks).load((checkpoint, own, readers), communicator)
+            try StageState(stage).load((checkpoint, own, readers), communicator)
             return try Self.train(stage, 2..<3, CommunicatorLink(communicator))
         }
         #expect(Set(found + expected).count == 1)

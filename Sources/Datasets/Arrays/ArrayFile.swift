@@ -203,3 +203,26 @@ package enum ArrayFile {
         return contents
     }
 }
+
+extension ArrayFile {
+    /// Of several arrays that are no table, the one with the most numbers, and the others. Nil if the files need no such choice.
+    package static func largestArray(at path: String, conditions: [String]) throws(DatasetError) -> (
+        name: String, others: [String]
+    )? {
+        let file = try withRows(files(at: path))[0]
+        do throws(DatasetError) {
+            _ = try ColumnChoice(in: file, values: [], conditions: conditions)
+            return nil
+        } catch {
+            guard case .severalArrays = error else { throw error }
+            let counts = try contents(of: file).arrays.filter { !conditions.contains($0) }.compactMap { name in
+                (try? openFile(file, array: name)).map { (name: name, count: $0.sizes.reduce(1, *)) }
+            }
+            let most = counts.map(\.count).max()
+            let largest = counts.filter { $0.count == most }
+            // Arrays of equal sizes may be channels of one example, or have nothing to do with each other.
+            guard largest.count == 1 else { throw error }
+            return (largest[0].name, counts.map(\.name).filter { $0 != largest[0].name })
+        }
+    }
+}

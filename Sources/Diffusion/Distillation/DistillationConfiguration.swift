@@ -1,15 +1,29 @@
+package import DMDTensors
+
 /// The settings of the `distil` stage: DMD2 (Yin et al. 2024) of a teacher into a student of one or a few steps.
 ///
 /// The paper's names: student = generator G, critic = fake score, head = discriminator. An index counts the 1000
 /// noise levels of the schedule from the smallest (0) to the largest (999).
 package struct DistillationConfiguration: Sendable, Equatable {
     /// The denoiser whose score the student matches.
-    package enum TeacherKind: String, Sendable {
+    package enum TeacherKind: String, Sendable, CaseIterable {
         /// The network that the `teacher` stage trained.
         case network
         /// The exact denoiser of the data, if it is known. Student and critic still start from the trained network.
         case closedForm
     }
+
+    /// A set of defaults for the other settings.
+    package enum Recipe: String, Sendable, CaseIterable {
+        /// Those below.
+        case plain
+        /// The official program's for ImageNet-64.
+        case paper
+        /// For thousands of updates instead of hundreds of thousands.
+        case short
+    }
+
+    package var recipe = Recipe.plain
 
     package var teacher = TeacherKind.network
 
@@ -70,6 +84,16 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// The noise levels of the distribution-matching loss for calls before the last.
     package var earlierCallLevels = EarlierCallLevels.fromNextCall
 
+    /// The noise levels at which the critic learns to denoise.
+    package enum CriticLevels: String, Sendable, CaseIterable {
+        /// Those at which it is compared with the teacher.
+        case matched
+        /// All 1000 (the paper).
+        case all
+    }
+
+    package var criticLevels = CriticLevels.matched
+
     /// Classifier-free guidance scale of the teacher in the distribution-matching loss: uncond + scale (cond - uncond).
     package var teacherGuidance = 1.0
 
@@ -94,6 +118,9 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// The adapters' output is multiplied by `loraAlpha / loraRank` (DMD2's recipe for SDXL: 8 / 64).
     package var loraAlpha = 8.0
 
+    /// What updates the matrices of student and critic.
+    package var optimizer = MatrixOptimizer.adamW
+
     // AdamW; the critic's rate is also that of its head.
     package var studentLearningRate = 4e-4
     package var criticLearningRate = 8e-4
@@ -109,7 +136,15 @@ package struct DistillationConfiguration: Sendable, Equatable {
     ///
     /// The distribution-matching gradient falls with the number of pixels and the GAN's does not, so the weight depends
     /// on the image size (3e-3 at 64x64x3).
-    package var ganWeight = 0.04
+    package var ganWeight = GANWeight.fixed(0.04)
+
+    // The sizes of gradients at the student's images, as multiples of the matching gradient's: see ``GradientShares``.
+    /// That of the GAN loss, if `ganWeight` is `byShare`.
+    package var ganShare = 1.0
+    /// That of a second discriminator, which reads ``ExampleObservables``. 0: there is none.
+    package var observableShare = 0.0
+    /// That of the energy distance between the observables of the student's images and of real ones. 0: no such loss.
+    package var coverageShare = 0.0
 
     /// Weight of the GAN loss in the critic's loss: L_fake + criticGanWeight · L_D.
     package var criticGanWeight = 0.01
@@ -162,6 +197,12 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// EMA decay per student update. The evaluation uses these weights unless another set is asked for.
     package var emaDecay = 0.98
 
+    /// True if the EMA is shorter while the updates are few, so that it always spans about the last twentieth of them.
+    package var emaRamp = false
+
+    /// True if the stage also keeps the EMA that was nearest to held-out data.
+    package var keepsBest = false
+
     /// Decays of further EMAs of the student's weights.
     package var emaFurtherDecays: [Double] = []
 
@@ -190,7 +231,13 @@ package struct DistillationConfiguration: Sendable, Equatable {
     }
 
     /// True if there is a GAN. Then the head is trained, and it trains the student.
-    package var usesGAN: Bool { ganWeight > 0 }
+    package var usesGAN: Bool { ganWeight != .fixed(0) }
+
+    /// True if a loss reads observables.
+    package var usesObservables: Bool { observableShare > 0 || coverageShare > 0 }
+
+    /// True if a loss reads real images.
+    package var usesRealImages: Bool { usesGAN || usesObservables || keepsBest }
 
     /// The settings that depend on the number of the student's calls, as measured on digits and MNIST.
     ///
@@ -218,6 +265,19 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// The steps of the stage, if the ratio stays the same. Each updates the critic, and one in `ratio` also the
     /// student.
     package var steps: Int { criticWarmupUpdates + studentUpdates * ratio.typical }
+}
+
+/// `distil.ganWeight`.
+package enum GANWeight: Sendable, Equatable, ExpressibleByFloatLiteral, ExpressibleByIntegerLiteral {
+    case fixed(Double)
+    /// Whatever gives its gradient the size of `distil.ganShare`.
+    case byShare
+
+    package init(floatLiteral value: Double) { self = .fixed(value) }
+    package init(integerLiteral value: Int) { self = .fixed(Double(value)) }
+
+    /// Nil if it changes during the run.
+    package var number: Double? { if case .fixed(let weight) = self { weight } else { nil } }
 }
 
 /// `distil.ratio`: critic updates per student update.

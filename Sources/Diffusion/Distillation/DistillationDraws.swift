@@ -58,6 +58,8 @@ package struct DistillationDraws {
     package var critic: NoiseDraw?
     package var realGAN: NoiseDraw?
     package var fakeGAN: NoiseDraw?
+    /// Nil without a loss on observables.
+    package var observables: ObservableDraws?
 
     package init(
         student: StudentDraw, condition: Condition, realImages: Tensor, realCondition: Condition, matching: NoiseDraw?,
@@ -92,7 +94,6 @@ package struct DistillationDraws {
             of: configuration.studentSigmas.count, microbatch: firstSample / count,
             start: RandomStream(seed: seed, purpose: .studentCall)
                 .integer(in: 0...configuration.studentSigmas.count - 1, step: step, sample: 0))
-        // The critic trains at the same noise levels at which it is used.
         let compared = configuration.matchingIndices(call: call, schedule)
         func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
             guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared) }
@@ -104,9 +105,10 @@ package struct DistillationDraws {
         }
         let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
-        // there.
+        // there. Observables are compared as whole sets, which must have the classes equally often.
         var condition =
-            realCondition.hasDetails ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
+            realCondition.hasDetails || configuration.usesObservables
+            ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
         if configuration.studentInput == .noisedData && call > 0 {
             student = .noisedImages(call: call, noise: noise(.studentNoise))
             // The noise does not hide the real image completely, so the image keeps its own condition.
@@ -119,7 +121,11 @@ package struct DistillationDraws {
             student: student, condition: condition, realImages: realImages, realCondition: realCondition,
             matching: updatesStudent && matches ? comparedDraw(.matchingIndex, .matchingNoise) : nil,
             studentGAN: updatesStudent && usesGAN ? draw(.studentGANIndex, .studentGANNoise, judged) : nil,
-            critic: matches ? comparedDraw(.criticIndex, .criticNoise) : nil,
+            critic: !matches
+                ? nil
+                : configuration.criticLevels == .all
+                    ? draw(.criticIndex, .criticNoise, 0...NoiseSchedule.levels - 1)
+                    : comparedDraw(.criticIndex, .criticNoise),
             realGAN: usesGAN ? draw(.realGANIndex, .realGANNoise, judged) : nil,
             fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
     }

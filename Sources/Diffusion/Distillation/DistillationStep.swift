@@ -34,6 +34,10 @@ package struct DistillationStep: Sendable {
         package let matching: Matching?
         /// mean softplus(-logit) of the student's images, without its weight; nil without the GAN term.
         package let adversarialLoss: Float?
+        /// The rows of the images' observables, for the critic's turn; nil without a loss on them.
+        package let observedRows: Tensor?
+        /// `gradientNorm` of each loss, before a share has weighed it.
+        package let norms: [StudentLoss: Float]
         /// dL/dx at the images.
         package let imageGradient: Tensor
         /// Numbers that show the health of the training.
@@ -48,6 +52,8 @@ package struct DistillationStep: Sendable {
         package let adversarialLoss: Float?
         /// The mean logits of real and of generated images; their distance says how well the head tells them apart.
         package let realLogit: Float?, generatedLogit: Float?
+        /// As `adversarialLoss`, of the head that reads observables.
+        package let observableLoss: Float?
     }
 
     package let critic: CriticNetwork
@@ -57,6 +63,9 @@ package struct DistillationStep: Sendable {
     private let matchingWeight: Float
     private let studentGANWeight: Float
     private let criticGANWeight: Float
+    private var observables: RealObservables?
+    /// False if no energy distance is computed between them.
+    private var covers = false
 
     /// The denoiser of student and critic, and the one of the teacher.
     package var denoiser: Denoiser { critic.denoiser }
@@ -81,20 +90,26 @@ package struct DistillationStep: Sendable {
         self.criticGANWeight = criticGANWeight
     }
 
-    package init(_ denoiser: Denoiser, teacher: Denoiser? = nil, _ configuration: DistillationConfiguration) {
+    package init(
+        _ denoiser: Denoiser, teacher: Denoiser? = nil, _ configuration: DistillationConfiguration,
+        observables: RealObservables? = nil
+    ) {
         self.init(
-            CriticNetwork(denoiser, configuration),
+            CriticNetwork(denoiser, configuration, observableWidth: observables?.width ?? 0),
             teacher: teacher, studentSigmas: configuration.studentSigmas.map { Float($0) },
             teacherGuidance: Float(configuration.teacherGuidance),
-            matchingWeight: Float(configuration.matchingWeight), studentGANWeight: Float(configuration.ganWeight),
+            matchingWeight: Float(configuration.matchingWeight),
+            studentGANWeight: Float(configuration.ganWeight.number ?? 1),
             criticGANWeight: Float(configuration.criticGanWeight))
+        (self.observables, covers) = (observables, configuration.coverageShare > 0)
     }
 
-    /// Adds the gradient of v L_DM + w L_GAN by the student's weights to `gradient`. Losses without draws are left out.
+    /// Adds the gradient of v L_DM + w L_GAN by the student's weights to `gradient`, and those of the losses on observables.
+    /// Losses without draws are left out.
     ///
-    /// Traps: if both losses lack draws, as on a critic-only step.
+    /// Traps: if all losses lack draws, as on a critic-only step.
     package func studentGradient(
-        _ draws: DistillationDraws, _ networks: Networks, gradient: Tensor
+        _ draws: DistillationDraws, _ networks: Networks, shares: GradientShares = GradientShares(), gradient: Tensor
     ) -> StudentResult {
         let input = studentInput(draws, networks.student)
         let tape = Tape()
@@ -102,59 +117,100 @@ package struct DistillationStep: Sendable {
             input, call: draws.student.call, condition: draws.condition,
             .tracked(networks.student, on: tape, gradient: gradient))
 
-        var slopes: [Tensor] = []
-        var matching: StudentResult.Matching?
-        var compared: StudentObservation.Matching?
-        if let draw = draws.matching {
-            let sigma = draw.sigmas(schedule)
-            let noisy = noised(images.detached, sigma: sigma, noise: draw.noise)
-            let conditional = teacher(noisy, sigma: sigma, condition: draws.condition, .frozen(networks.teacher))
-            let teacherDenoised = teacher.guided(
-                conditional, from: noisy, sigma: sigma, condition: draws.condition, scale: teacherGuidance,
-                .frozen(networks.teacher)
-            ).value
-            let criticDenoised = critic.denoiser(ofCall: draws.student.call)(
-                noisy, sigma: sigma, condition: draws.condition, .frozen(networks.critic)
-            ).value
-            let (loss, direction) = distributionMatchingLoss(
-                images: images.value, teacher: teacherDenoised, critic: criticDenoised, weight: matchingWeight)
-            slopes.append(loss.gradient)
-            matching = .init(
-                loss: loss.loss, teacherDenoised: teacherDenoised, criticDenoised: criticDenoised, direction: direction)
-            let weights = criticLossWeights(sigma: sigma, denoiser.preconditioning)
-            compared = .init(
-                criticError: denoisingError(criticDenoised, images.value, weights: weights),
-                // Guidance leads away from the best denoised image, so a guided error would hide a critic that lags.
-                teacherError: denoisingError(conditional.value, images.value, weights: weights),
-                gradient: gradientNorm(loss.gradient))
-        }
-        var adversarial: LossGradient?
-        var ganGradient: Float?
-        if let draw = draws.studentGAN {
-            // The head judges a copy of the images on its own tape, because the gradient at the images is a result too.
-            let judged = Tape()
-            let copy = judged.input(images.value)
-            let sigma = draw.sigmas(schedule)
-            let logits = critic.logits(
-                noised(copy, sigma: sigma, noise: draw.noise), sigma: sigma, condition: draws.condition,
-                call: draws.student.call, .frozen(networks.critic))
-            let term = adversarialLoss(logits.value, .real, weight: studentGANWeight)
-            judged.backward([(logits, term.gradient)])
-            if let slope = copy.slot?.gradient {
-                ganGradient = gradientNorm(slope)
-                slopes.append(slope)
+        let matching = draws.matching.map { match(images.value, $0, draws, networks) }
+        let adversarial = draws.studentGAN.map { draw in
+            deceive(images.value, weight: studentGANWeight) {
+                let sigma = draw.sigmas(schedule)
+                return critic.logits(
+                    noised($0, sigma: sigma, noise: draw.noise), sigma: sigma, condition: draws.condition,
+                    call: draws.student.call, .frozen(networks.critic))
             }
-            adversarial = term
         }
-        guard var imageGradient = slopes.first else {
+        let observed = observe(images.value, draws, networks)
+        var slopes = observed?.slopes ?? [:]
+        (slopes[.matching], slopes[.gan]) = (matching?.slope, adversarial?.gradient)
+
+        let norms = slopes.mapValues(gradientNorm)
+        let weighted = StudentLoss.allCases.compactMap { loss in
+            slopes[loss].map { slope in
+                shares.weight(of: loss, among: norms).map { scale(Variable(slope), by: $0) } ?? Variable(slope)
+            }
+        }
+        guard let first = weighted.first else {
             preconditionFailure("studentGradient: the draws are of a critic-only step")
         }
-        for slope in slopes.dropFirst() { imageGradient = add(Variable(imageGradient), Variable(slope)).value }
+        let imageGradient = weighted.dropFirst().reduce(first) { add($0, $1) }.value
         tape.backward([(images, imageGradient)])
         return StudentResult(
-            images: images.value, matching: matching, adversarialLoss: adversarial?.loss, imageGradient: imageGradient,
+            images: images.value, matching: matching?.result, adversarialLoss: adversarial?.loss,
+            observedRows: observed?.rows, norms: norms, imageGradient: imageGradient,
             observation: StudentObservation(
-                images: ImageStatistics(images.value), matching: compared, ganGradient: ganGradient))
+                images: ImageStatistics(images.value), matching: matching?.observation,
+                ganGradient: norms[.gan].map { $0 * (shares.weight(of: .gan, among: norms) ?? 1) }))
+    }
+
+    /// Distribution matching: teacher and critic denoise the same noised images.
+    private func match(
+        _ images: Tensor, _ draw: NoiseDraw, _ draws: DistillationDraws, _ networks: Networks
+    ) -> (slope: Tensor, result: StudentResult.Matching, observation: StudentObservation.Matching) {
+        let sigma = draw.sigmas(schedule)
+        let noisy = noised(Variable(images), sigma: sigma, noise: draw.noise)
+        let conditional = teacher(noisy, sigma: sigma, condition: draws.condition, .frozen(networks.teacher))
+        let teacherDenoised = teacher.guided(
+            conditional, from: noisy, sigma: sigma, condition: draws.condition, scale: teacherGuidance,
+            .frozen(networks.teacher)
+        ).value
+        let criticDenoised = critic.denoiser(ofCall: draws.student.call)(
+            noisy, sigma: sigma, condition: draws.condition, .frozen(networks.critic)
+        ).value
+        let (loss, direction) = distributionMatchingLoss(
+            images: images, teacher: teacherDenoised, critic: criticDenoised, weight: matchingWeight)
+        let weights = criticLossWeights(sigma: sigma, denoiser.preconditioning)
+        return (
+            loss.gradient,
+            .init(
+                loss: loss.loss, teacherDenoised: teacherDenoised, criticDenoised: criticDenoised, direction: direction),
+            .init(
+                criticError: denoisingError(criticDenoised, images, weights: weights),
+                // Guidance leads away from the best denoised image, so a guided error would hide a critic that lags.
+                teacherError: denoisingError(conditional.value, images, weights: weights),
+                gradient: gradientNorm(loss.gradient))
+        )
+    }
+
+    /// The loss for a discriminator that does not take `x` for real, and its gradient by `x`.
+    private func deceive(_ x: Tensor, weight: Float, _ logits: (Variable) -> Variable) -> LossGradient {
+        // The discriminator judges a copy on its own tape, because the gradient there is a result too.
+        let tape = Tape()
+        let copy = tape.input(x)
+        let logits = logits(copy)
+        let loss = adversarialLoss(logits.value, .real, weight: weight)
+        tape.backward([(logits, loss.gradient)])
+        guard let slope = copy.slot?.gradient else { preconditionFailure("deceive: the logits do not depend on x") }
+        return LossGradient(loss: loss.loss, gradient: slope)
+    }
+
+    /// The rows of the images' observables, and the gradients at the images of the losses on them.
+    private func observe(
+        _ images: Tensor, _ draws: DistillationDraws, _ networks: Networks
+    ) -> (rows: Tensor, slopes: [StudentLoss: Tensor])? {
+        guard let observables, let draw = draws.observables else { return nil }
+        let (rows, gradient) = observables.observe(images, draws.condition)
+        var slopes: [StudentLoss: Tensor] = [:]
+        slopes[.observables] = critic.observableHead.map { head in
+            deceive(rows, weight: 1) {
+                head(observables.decorrelated($0), noise: draw.generatedNoise, .frozen(networks.critic))
+            }.gradient
+        }
+        if covers { slopes[.coverage] = energyDistance(rows, to: draw.real).gradient }
+        return (rows, slopes.mapValues { withoutOutliers(gradient($0)) })
+    }
+
+    /// Shortens the gradients of single images to ten times the median. That of a logarithm has no bound.
+    private func withoutOutliers(_ gradient: Tensor) -> Tensor {
+        let norms = (0..<gradient.shape[0]).map { gradientNorm(gradient.samples($0..<$0 + 1)) }
+        let most = 10 * norms.sorted()[norms.count / 2]
+        return scale(Variable(gradient), bySample: norms.map { $0 > most ? most / $0 : 1 }).value
     }
 
     /// Adds the gradient of `weight` times the distance between the student's images and the teacher's for the same
@@ -196,11 +252,14 @@ package struct DistillationStep: Sendable {
 
     /// Adds the gradient of L_denoising + w L_D by the critic's weights, head included, to `gradient`. Losses without
     /// draws are left out. This completes the gradient: nothing may be added to it afterwards.
+    ///
+    /// `observedRows` are those of the images, if they are known already.
     package func criticGradient(
-        _ draws: DistillationDraws, images: Tensor, _ networks: Networks, gradient: Tensor
+        _ draws: DistillationDraws, images: Tensor, observedRows: Tensor? = nil, _ networks: Networks, gradient: Tensor
     ) -> CriticResult {
         let tape = Tape()
         let weights = BoundWeights.tracked(networks.critic, on: tape, gradient: gradient)
+        let observableLoss = observableHeadLoss(draws, images: images, rows: observedRows, weights, tape)
         // The backward pass of each term ends before the next term starts, so that memory only holds one pass.
         let denoisingLoss = draws.critic.map { draw in
             let sigma = draw.sigmas(schedule)
@@ -214,7 +273,8 @@ package struct DistillationStep: Sendable {
         }
         guard let real = draws.realGAN, let fake = draws.fakeGAN else {
             return CriticResult(
-                denoisingLoss: denoisingLoss, adversarialLoss: nil, realLogit: nil, generatedLogit: nil)
+                denoisingLoss: denoisingLoss, adversarialLoss: nil, realLogit: nil, generatedLogit: nil,
+                observableLoss: observableLoss)
         }
         func judge(
             _ images: Tensor, _ condition: Condition, _ draw: NoiseDraw, _ target: AdversarialTarget
@@ -231,7 +291,22 @@ package struct DistillationStep: Sendable {
         let onGenerated = judge(images, draws.condition, fake, .generated)
         return CriticResult(
             denoisingLoss: denoisingLoss, adversarialLoss: onReal.loss + onGenerated.loss,
-            realLogit: onReal.meanLogit, generatedLogit: onGenerated.meanLogit)
+            realLogit: onReal.meanLogit, generatedLogit: onGenerated.meanLogit, observableLoss: observableLoss)
+    }
+
+    /// Trains the head that reads observables, if there is one.
+    private func observableHeadLoss(
+        _ draws: DistillationDraws, images: Tensor, rows: Tensor?, _ weights: BoundWeights, _ tape: Tape
+    ) -> Float? {
+        guard let observables, let draw = draws.observables, let head = critic.observableHead else { return nil }
+        func judge(_ rows: Tensor, _ noise: Tensor, _ target: AdversarialTarget) -> Float {
+            let logits = head(observables.decorrelated(Variable(rows)), noise: noise, weights)
+            let loss = adversarialLoss(logits.value, target, weight: criticGANWeight)
+            tape.backward([(logits, loss.gradient)])
+            return loss.loss
+        }
+        return judge(draw.real, draw.realNoise, .real)
+            + judge(rows ?? observables.rows(of: images, draws.condition), draw.generatedNoise, .generated)
     }
 
     private func mean(_ x: Tensor) -> Float { x.buffer.reduce(0, +) / Float(x.count) }

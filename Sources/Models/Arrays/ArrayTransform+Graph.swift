@@ -43,7 +43,9 @@ extension ArrayTransform {
     func decoded(
         _ row: StudentGraph.Value, _ conditions: StudentGraph.Value, sigmaData: Float, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
-        if case .columns(let curves) = scaling { return curves.decoded(row, sigmaData: sigmaData, &graph) }
+        if case .columns(let curves) = scaling {
+            return curves.decoded(whitening?.restored(row, &graph) ?? row, sigmaData: sigmaData, &graph)
+        }
         func energy(_ graph: inout StudentGraph) -> StudentGraph.Value {
             graph.converted(graph.part(conditions, 0..<1), toFloat64: false)
         }

@@ -19,8 +19,6 @@ extension ArrayTransform {
         }
     }
 
-    /// Up to so many numbers in one dimension are taken for different quantities, and more for a series.
-    private static let longestRow = 256
     /// Cells below this share of the mean cell count as empty.
     private static let negligibleShare = 1e-12
 
@@ -29,13 +27,15 @@ extension ArrayTransform {
     /// `all` visits all `count` examples, for the ends of each column; it may leave the values out unless it is asked for them.
     /// Without it, the sample is all.
     ///
+    /// A `whitening` above 0 is the strength of ``Whitening``, for the kinds that do not divide an energy.
+    ///
     /// With `isEarlier`, it is the transform that versions up to 4662535 have learnt, to the bit. It knows neither the nature of
     /// a column nor the order of axes.
     ///
     /// Throws: `ArrayFault` if the values cannot be scaled in this way, with the number of an example in the sample.
     package init(
         _ kind: Kind, sizes: [Int], fields: Fields, detector: Detector? = nil, sample: [Row], count: Int? = nil,
-        isEarlier: Bool = false,
+        whitening strength: Double = 0, isEarlier: Bool = false,
         all: ((_ needsValues: Bool, _ visit: (Row) -> Void) throws -> Void)? = nil
     ) throws {
         precondition(detector != nil || !kind.dividesEnergy, "ArrayTransform: \(kind) without a detector")
@@ -101,13 +101,21 @@ extension ArrayTransform {
                 negative == nil ? positive.first.map { $0 / 2 } : nil, nil, nil
             )
         } else {
-            let isTable = fields.values.count > 1 && sizes.count == 1
+            let shape = ExampleShape(arraySizes: sizes)
+            let isRow = fields.values.count > 1 && sizes.count == 1 || shape.gridSizes.isEmpty
             let curves = try ColumnCurves(
-                kind, isRow: isTable || sizes.count { $0 > 1 } <= 1 && sizes.reduce(1, *) <= Self.longestRow,
+                kind, isRow: isRow,
                 sample: sample.map { ordered($0.values) }, count: count ?? sample.count
             ) { try survey(needsValues: true, visit: $0) }
             (scaling, values) = (.columns(curves), Spread(width: curves.width))
             (threshold, negligible, energyDependence) = (nil, nil, nil)
+            if strength > 0 {
+                whitening = Whitening(
+                    sample.enumerated().map { curves.encoded(ordered($1.values), number: $0, sigmaData: 1) },
+                    sizes: places == nil ? sizes : detector?.grid ?? [curves.width],
+                    scales: isRow ? [Float](repeating: 1, count: curves.width) : curves.relativeDeviations(shape),
+                    strength: strength)
+            }
         }
         let columns = fields.conditions.columns.enumerated().map { place, column in
             let own = sample.map { $0.conditions[place] }
@@ -156,11 +164,11 @@ extension ArrayTransform {
             if let place = limits.indices.first(where: { !limits[$0].isUsable(row.conditions[$0]) }) {
                 throw ArrayFault(.otherSign, example: number, place: .condition(place))
             }
-            let numbers = encoded(row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
+            let numbers = unwhitened(row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
             guard numbers.allSatisfy(\.isFinite) else { throw ArrayFault(.beyondFloat32, example: number) }
-            all.append(numbers)
+            all.append(whitening?.whitened(numbers) ?? numbers)
             guard checksWayBack else { continue }
-            let back = decoded(numbers, conditions: row.conditions, sigmaData: sigmaData)
+            let back = decoded(unwhitened: numbers, conditions: row.conditions, sigmaData: sigmaData)
             if case .columns(let curves) = scaling {
                 guard let cell = curves.firstLost(of: inDetectorOrder(row.values), in: inDetectorOrder(back)) else {
                     continue

@@ -1,3 +1,4 @@
+import DMDDiffusion
 package import DMDFiles
 import Foundation
 
@@ -41,6 +42,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package let conditionWidths: [Int]
     package internal(set) var fields: Fields?
     package let scaling: Scaling
+    /// What follows the curves of `columns`; nil if nothing does.
+    package internal(set) var whitening: Whitening?
     /// Where an example has each cell of the detector, if its axes are in another order.
     package let cellPlaces: [Int]?
     /// Smaller values in the network's examples become 0. This is half of the smallest positive value in the data. Nil
@@ -152,7 +155,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         var valueCount = width
         switch scaling {
         case .linear, .logarithm: break
-        case .columns(let curves): guard curves.fits(width: width) else { return false }
+        case .columns(let curves):
+            guard curves.fits(width: width), whitening?.fits(width: width) ?? true else { return false }
         case .shares(let parts):
             valueCount -= 1 + parts.count
             guard parts.allSatisfy({ 1...width ~= $0 }), parts.reduce(0, +) == valueCount else { return false }
@@ -197,6 +201,12 @@ extension ArrayTransform {
     /// The example with this `number` as the network learns it: each number has a mean of 0 and the standard deviation
     /// `sigmaData`.
     package func encoded(_ example: [Double], conditions: [Double], number: Int = 0, sigmaData: Float) -> [Float] {
+        let numbers = unwhitened(example, conditions: conditions, number: number, sigmaData: sigmaData)
+        return whitening?.whitened(numbers) ?? numbers
+    }
+
+    /// The same before the ``whitening``.
+    func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
         let example = inDetectorOrder(example)
         if case .columns(let curves) = scaling { return curves.encoded(example, number: number, sigmaData: sigmaData) }
         let energy = Float(conditions.first ?? 1)
@@ -251,6 +261,24 @@ extension ArrayTransform {
 extension ArrayTransform {
     /// Turns a network's numbers into an example with the units and the order of the data. `conditions` have these units too.
     package func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        decoded(unwhitened: whitening?.restored(row) ?? row, conditions: conditions, sigmaData: sigmaData)
+    }
+
+    /// The way from a network's numbers to values that can be compared between places; nil if they are such already.
+    package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
+        guard case .columns(let curves) = scaling else { return nil }
+        let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
+        return { row in
+            let (values, slopes) = curves.warpedValues(
+                whitening?.restored(row) ?? row, sigmaData: sigmaData, units: units)
+            return Observation(values) {
+                let gradient = zip($0, slopes).map(*)
+                return whitening?.gradient(ofRestored: gradient) ?? gradient
+            }
+        }
+    }
+
+    func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         let cells =
             if case .columns(let curves) = scaling {
                 curves.decoded(row, sigmaData: sigmaData)

@@ -90,6 +90,53 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         zip(row, columns.numbers).map { value(at: Double($0) / Double(sigmaData), in: $1) }
     }
 
+    /// The deviation of each column that is only standardised, after its logarithm if it has one: the slope of its widest
+    /// segment. 0 for a column of one or two values.
+    private var deviations: [Double] {
+        columns.numbers.map { column in
+            let widest = segments.numbers[column.places].max { $0.end - $0.start < $1.end - $1.start }
+            return widest.map { (column.warped($0.high) - column.warped($0.low)) * $0.inverseWidth } ?? 0
+        }
+    }
+
+    /// For each column, the root mean square of the deviations in its channel. Logarithms are compared only with logarithms.
+    func channelDeviations(_ shape: ExampleShape) -> [Double] {
+        let own = deviations
+        var pooled = own
+        for channel in shape.channelPlaces {
+            for places in Dictionary(grouping: channel, by: { columns.numbers[$0].floor > 0 }).values {
+                let root = places.reduce(0) { hypot($0, own[$1]) } / Double(places.count).squareRoot()
+                for place in places { pooled[place] = root > 0 ? root : 1 }
+            }
+        }
+        return pooled
+    }
+
+    /// The deviation of each column as a multiple of its channel's. A network must still see the places that hardly vary.
+    func relativeDeviations(_ shape: ExampleShape) -> [Float] {
+        zip(deviations, channelDeviations(shape)).map { $0 == 0 ? 1 : Float(max(0.1, $0 / $1)) }
+    }
+
+    /// The values of a row before they are rounded and their logarithms undone, in the given units, and their derivatives.
+    func warpedValues(_ row: [Float], sigmaData: Float, units: [Double]) -> (values: [Float], slopes: [Float]) {
+        var (values, slopes) = (row, row)
+        for (index, column) in columns.numbers.enumerated() {
+            let z = Double(row[index] / sigmaData)
+            let segment = segments.numbers[column.places.lastOrFirst { boundary(before: $0) <= z }]
+            let low = column.warped(segment.low)
+            let (span, share) = (column.warped(segment.high) - low, (z - segment.start) * segment.inverseWidth)
+            // float32 cannot hold a large offset.
+            let origin = column.floor > 0 ? 0 : offset(of: column, unit: units[index])
+            values[index] = Float((low - origin + span * min(1, max(0, share))) / units[index])
+            slopes[index] = 0 < share && share < 1 ? Float(span * segment.inverseWidth / units[index]) / sigmaData : 0
+        }
+        return (values, slopes)
+    }
+
+    private func offset(of column: Column, unit: Double) -> Double {
+        abs(column.scale.centre) > 1000 * unit ? column.scale.centre : 0
+    }
+
     /// The first number of an example that has not come back.
     func firstLost(of example: [Double], in decoded: [Double]) -> Int? {
         example.indices.first {

@@ -104,11 +104,10 @@ struct DiffusionTransformer: Backbone {
 
 struct DiTFamily: NetworkFamily {
     let name = "dit"
-    let readsArrays = true
+    let readsArrays = true, readsPatches = true
 
     /// Attention takes time in proportion to the square of the tokens.
     private static let mostTokens = 1 << 14
-    private static let mostReadValues = 1 << 25
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
         var faults = configuration.textWidthFaults
@@ -128,27 +127,7 @@ struct DiTFamily: NetworkFamily {
         if !configuration.attentionResolutions.isEmpty {
             faults.append(NetworkFault("network.attentionResolutions", "every block of a dit attends; write []"))
         }
-        let axes = configuration.arraySizes.count
-        if axes > 0, configuration.periodicAxis > axes {
-            return faults + [
-                NetworkFault("data.periodicAxis", "\(configuration.periodicAxis) is not one of the axes 1 to \(axes)")
-            ]
-        }
-        return faults + [patchProblem(configuration)].compactMap { $0.map { NetworkFault("network.patch", $0) } }
-    }
-
-    private func patchProblem(_ configuration: NetworkConfiguration) -> String? {
-        let (patch, side) = (configuration.patch, configuration.resolution)
-        let sizes = configuration.arraySizes.isEmpty ? [side, side] : configuration.arraySizes
-        guard patch.isEmpty || patch.count == sizes.count && zip(patch, sizes).allSatisfy({ $0 <= $1 }) else {
-            return "\(patch) is not a part of an example of \(sizes); give a size for each axis, or write []"
-        }
-        let grid = PatchGrid(configuration)
-        guard grid.tokenCount <= Self.mostTokens else {
-            return "makes \(grid.tokenCount) tokens, and \(Self.mostTokens) are the most; use larger patches"
-        }
-        return Double(grid.tokenCount) * Double(grid.readCount) <= Double(Self.mostReadValues)
-            ? nil : "the tokens read more than \(Self.mostReadValues) numbers of an example; use smaller examples"
+        return faults + configuration.patchFaults(mostTokens: Self.mostTokens)
     }
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { DiffusionTransformer(configuration) }

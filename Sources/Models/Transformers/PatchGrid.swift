@@ -87,3 +87,29 @@ struct PatchGrid {
         return windows.map { $0.map { $0.map { leadingCount + $0 } } }
     }
 }
+
+extension NetworkConfiguration {
+    private static let mostReadValues = 1 << 25
+
+    /// Why the examples cannot be cut into patches.
+    func patchFaults(mostTokens: Int) -> [NetworkFault] {
+        let axes = arraySizes.count
+        if axes > 0, periodicAxis > axes {
+            return [NetworkFault("data.periodicAxis", "\(periodicAxis) is not one of the axes 1 to \(axes)")]
+        }
+        return patchProblem(mostTokens: mostTokens).map { [NetworkFault("network.patch", $0)] } ?? []
+    }
+
+    private func patchProblem(mostTokens: Int) -> String? {
+        let sizes = arraySizes.isEmpty ? [resolution, resolution] : arraySizes
+        guard patch.isEmpty || patch.count == sizes.count && zip(patch, sizes).allSatisfy({ $0 <= $1 }) else {
+            return "\(patch) is not a part of an example of \(sizes); give a size for each axis, or write []"
+        }
+        let grid = PatchGrid(self)
+        guard grid.tokenCount <= mostTokens else {
+            return "makes \(grid.tokenCount) tokens, and \(mostTokens) are the most; use larger patches"
+        }
+        return Double(grid.tokenCount) * Double(grid.readCount) <= Double(Self.mostReadValues)
+            ? nil : "the tokens read more than \(Self.mostReadValues) numbers of an example; use smaller examples"
+    }
+}

@@ -40,8 +40,7 @@ package struct RunOptions: ParsableArguments {
     /// The arguments that pass these options on to the next program, for the configuration at `path`. The run ends
     /// after the stage `last`; nil means its last stage.
     package func arguments(path: String, upTo last: RunStage?) -> [String] {
-        var arguments = ["--config", path]
-        for assignment in overrides.assignments { arguments += ["--set", assignment] }
+        var arguments = ["--config", path] + overrides.arguments
         if fresh { arguments.append("--fresh") }
         if let stopAfter { arguments += ["--stop-after", String(stopAfter)] }
         if let last { arguments += ["--until", last.rawValue] }
@@ -60,6 +59,37 @@ package struct ConfigurationOverrides: ParsableArguments {
     package var assignments: [String] = []
 
     package init() {}
+
+    /// The arguments that pass them on to the next program.
+    package var arguments: [String] { assignments.flatMap { ["--set", $0] } }
+}
+
+/// `--minutes`: the argument names data, and the settings are chosen for them.
+package struct BudgetOptions: ParsableArguments {
+    @Option(help: "Take the argument as data, and choose the settings for a run of this length.")
+    package var minutes: Double?
+
+    @Option(help: "With --minutes: the network calls in which the student draws. (default: 1)")
+    package var calls: Int?
+
+    package init() {}
+
+    /// Throws a `ValidationError` if a value is impossible.
+    package func validate() throws {
+        if let minutes, !(0.1...1e6).contains(minutes) {
+            throw ValidationError("--minutes \(minutes) is outside 0.1 to 1000000")
+        }
+        if let calls, !(1...8).contains(calls) { throw ValidationError("--calls \(calls) is outside 1 to 8") }
+        if calls != nil, minutes == nil {
+            throw ValidationError(
+                "--calls needs --minutes; in a configuration, distil.studentSigmas has a level for each call")
+        }
+    }
+
+    /// The arguments that pass them on to the next program.
+    package var arguments: [String] {
+        (minutes.map { ["--minutes", String($0)] } ?? []) + (calls.map { ["--calls", String($0)] } ?? [])
+    }
 }
 
 /// `--until`: where a run ends before its last stage.

@@ -3,6 +3,14 @@ import DMDFiles
 import Foundation
 import Yams
 
+/// What is done with a file beside reading its keys.
+private enum Reading {
+    /// Everything is checked.
+    case whole
+    /// Nothing. An unknown key is a mistake in a draft, and in a run's record one of a later version.
+    case draft, record
+}
+
 extension ConfigurationFile {
     /// Reads a configuration file.
     ///
@@ -19,12 +27,22 @@ extension ConfigurationFile {
     package static func load(
         path: String, overrides: [String] = [], fresh: Bool = false
     ) throws(ConfigurationError) -> Self {
-        let run = RecordedRun(at: path)
+        let run = RecordedRun(at: path) ?? (fresh ? nil : runOfEarlierVersion(named: path, overrides: overrides))
         let path =
             run.map { RunFolderLayout($0.folder).configuration }
             ?? NamedConfiguration.path(of: path, among: Installation.configurations)
         return try parse(
-            yaml: text(ofFile: path), fileName: path, overrides: overrides, of: run, isRecorded: false, fresh: fresh)
+            yaml: text(ofFile: path), fileName: path, overrides: overrides, of: run, reading: .whole, fresh: fresh)
+    }
+
+    /// The run that an earlier version has begun with one of its own configurations. These change from version to version, so such
+    /// a run goes on as it has recorded.
+    private static func runOfEarlierVersion(named name: String, overrides: [String]) -> RecordedRun? {
+        let path = NamedConfiguration.path(of: name, among: Installation.configurations)
+        let isShipped = Installation.configurations.contains { $0.path.isSame(as: path) }
+        guard isShipped, let yaml = try? text(ofFile: path) else { return nil }
+        let folder = ConfigurationSource(yaml: yaml, fileName: path, overrides: overrides).folder
+        return defaultsVersion(ofRunIn: folder) ?? .max < DefaultsVersion.current ? RecordedRun(folder: folder) : nil
     }
 
     /// Reads the keys that the run in a folder has recorded. They were checked when it began, and files that they name may
@@ -32,7 +50,7 @@ extension ConfigurationFile {
     package static func loadRecorded(inRunFolder folder: String) throws(ConfigurationError) -> Self {
         let path = RunFolderLayout(folder).configuration
         return try parse(
-            yaml: text(ofFile: path), fileName: path, overrides: [], of: RecordedRun(folder: folder), isRecorded: true,
+            yaml: text(ofFile: path), fileName: path, overrides: [], of: RecordedRun(folder: folder), reading: .record,
             fresh: true)
     }
 
@@ -45,7 +63,11 @@ extension ConfigurationFile {
             throw .unreadable(path: path, reason: DurableFolder.isFolder(path) ? "is a folder" : reason)
         }
         guard let yaml = UnicodeText.decode([UInt8](bytes)) else {
-            throw .faulty([ConfigurationFault(location: path, key: "", problem: "not UTF-8 text; save it as UTF-8")])
+            throw .faulty([
+                ConfigurationFault(
+                    location: path, key: "",
+                    problem: "not UTF-8 text; save it as UTF-8, or, if it holds data, add --minutes 10")
+            ])
         }
         return yaml
     }
@@ -56,12 +78,19 @@ extension ConfigurationFile {
     package static func parse(
         yaml: String, fileName: String, overrides: [String] = []
     ) throws(ConfigurationError) -> Self {
-        try parse(yaml: yaml, fileName: fileName, overrides: overrides, of: nil, isRecorded: false, fresh: true)
+        try parse(yaml: yaml, fileName: fileName, overrides: overrides, of: nil, reading: .whole, fresh: true)
+    }
+
+    /// The keys of a text and of overrides, without the files that they name, and without asking whether they fit together.
+    ///
+    /// Throws: `faulty` if a key or a value is wrong.
+    package static func draft(yaml: String, overrides: [String]) throws(ConfigurationError) -> Self {
+        try parse(yaml: yaml, fileName: "--set", overrides: overrides, of: nil, reading: .draft, fresh: true)
     }
 
     /// `run` is the run whose `run.yaml` this is; nil for other files.
     private static func parse(
-        yaml: String, fileName: String, overrides: [String], of run: RecordedRun?, isRecorded: Bool, fresh: Bool
+        yaml: String, fileName: String, overrides: [String], of run: RecordedRun?, reading: Reading, fresh: Bool
     ) throws(ConfigurationError) -> Self {
         let source = ConfigurationSource(yaml: yaml, fileName: fileName, overrides: overrides)
         if let version = source.defaultsVersion, version > DefaultsVersion.current {
@@ -77,7 +106,9 @@ extension ConfigurationFile {
         for (key, entry) in source.entries where !isOtherSection(key) {
             let known = schema.first { $0.name == key || $0.formerName == key }
             // Only programs write this file, so it is not a typing error.
-            if known == nil, isRecorded { throw .newer(path: fileName, reason: "this one does not know \(key)") }
+            if known == nil, reading == .record {
+                throw .newer(path: fileName, reason: "this one does not know \(key)")
+            }
             if let known, known.isFollowing(entry.node) {
                 following.insert(known.name)
                 continue
@@ -90,6 +121,10 @@ extension ConfigurationFile {
         }
         for key in schema where following.contains(key.name) { key.follow?(&configuration) }
         let given = Set(source.entries.map(\.key))
+        let preset = configuration.withPresets
+        for key in schema where !given.contains(key.name) && !given.contains(key.formerName ?? key.name) {
+            key.copy(preset, &configuration)
+        }
         if !given.contains("run.name") && source.faults.isEmpty {
             let problem = "is missing; name the run, for example \"run: {name: digits}\""
             faults.append(ConfigurationFault(location: fileName, key: "run.name", problem: problem))
@@ -108,7 +143,8 @@ extension ConfigurationFile {
             else { continue }
             _ = key.read(node, &configuration)
         }
-        if isRecorded && faults.isEmpty { return configuration }
+        if reading != .whole && faults.isEmpty { return configuration }
+        if reading == .draft { throw .faulty(faults) }
         do {
             try configuration.readNamedFiles(continuesRun: !fresh)
         } catch {
@@ -203,7 +239,8 @@ package enum ConfigurationError: ErrorWithExitStatus, Sendable, Equatable, Custo
         if DurableFolder.isFolder(path) {
             let names = ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
             let run = names.first { RecordedRun(at: "\(path)/\($0)") != nil }
-            return "it holds no run; to continue one, name its folder" + (run.map { ", such as \(path)/\($0)" } ?? "")
+            return "it holds no run; to continue one, name its folder"
+                + (run.map { ", such as \(path)/\($0)" } ?? "; if it holds data, add --minutes 10")
         }
         let typed = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
         let similar = nearest(to: typed, among: Installation.configurations.map(\.name))

@@ -22,6 +22,10 @@ package protocol ConfigurationFile: Sendable, Equatable {
     /// A run named `name`, everything else at its default.
     init(name: String)
 
+    /// The same configuration with the values that a key such as `distil.recipe` proposes for others. Those that a file does not
+    /// name get them.
+    var withPresets: Self { get }
+
     /// Reads the files and folders that keys name, and stores what they say about the run. Called after all keys are
     /// read. If the configuration `continuesRun`, what this run has kept can stand in for files that are gone.
     ///
@@ -43,6 +47,7 @@ extension ConfigurationFile {
     package static var formerDefaults: [FormerDefault<Self>] { [] }
     package static var allowsOtherSections: Bool { false }
     package mutating func readNamedFiles(continuesRun: Bool) {}
+    package var withPresets: Self { self }
     package var missingFile: ConfigurationError? { nil }
     package func unchangedFiles(since earlier: Self) -> Set<String> { [] }
 }
@@ -69,10 +74,13 @@ extension ConfigurationFile {
 
 extension ConfigurationFile {
     /// The whole configuration as a file that `load` reads back to an equal value, with a comment per key.
-    package var yaml: String {
+    package var yaml: String { yaml(of: Self.schema) }
+
+    /// A file with only these keys.
+    package func yaml(of keys: [ConfigurationKey<Self>]) -> String {
         var lines: [String] = []
         var section = ""
-        for key in Self.schema {
+        for key in keys {
             if key.section != section {
                 if !section.isEmpty { lines.append("") }
                 section = key.section
@@ -81,6 +89,19 @@ extension ConfigurationFile {
             lines.append("  \(key.shortName): \(key.write(self))  # \(key.meaning)")
         }
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// Takes the values of some keys from another configuration.
+    package mutating func take(_ names: (String) -> Bool, from other: Self) {
+        for key in Self.schema where names(key.name) { key.copy(other, &self) }
+    }
+
+    /// The keys that a file must name to give this configuration: those that have neither their default nor their preset.
+    package func specialKeys(beside always: Set<String>) -> [ConfigurationKey<Self>] {
+        var usual = Self(name: run.name)
+        usual.take(always.contains, from: self)
+        usual = usual.withPresets
+        return Self.schema.filter { always.contains($0.name) || !$0.isSame(self, usual) }
     }
 
     /// The same file as `run.yaml` records it. There, a relative path can only be found again if that of the run folder is

@@ -28,6 +28,8 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     let followsByDefault: Bool
     /// True if both configurations have the same value: see ``ConfigurationValue/isSame(as:)``.
     let isSame: @Sendable (Configuration, Configuration) -> Bool
+    /// Gives the second configuration the value of the first.
+    let copy: @Sendable (Configuration, inout Configuration) -> Void
     /// Replaces the paths of files in the value. Nil if the value names none.
     let replacePaths: (@Sendable (inout Configuration, _ place: (String) -> String) -> Void)?
 
@@ -62,6 +64,7 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
             return nil
         }
         write = { $0[keyPath: path].yaml }
+        copy = { $1[keyPath: path] = $0[keyPath: path] }
         isSame = { $0[keyPath: path].isSame(as: $1[keyPath: path]) }
         replacePaths = otherNames.map { names in
             { @Sendable (configuration: inout Configuration, place: (String) -> String) in
@@ -82,6 +85,7 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
         followsByDefault = key.followsByDefault
         read = { key.read($0, &$1[keyPath: path]) }
         write = { key.write($0[keyPath: path]) }
+        copy = { key.copy($0[keyPath: path], &$1[keyPath: path]) }
         isSame = { key.isSame($0[keyPath: path], $1[keyPath: path]) }
         replacePaths = key.replacePaths.map { replace in
             { @Sendable (whole: inout Configuration, place) in replace(&whole[keyPath: path], place) }

@@ -44,7 +44,7 @@ struct ConfigurationSource {
             faults.append(
                 fault(
                     at: root, key: "",
-                    "the file has no sections; begin with \"run: {name: digits}\", or for a table of events use `dmd2 run table --set data.source=FILE`"
+                    "the file has no sections; begin with \"run: {name: digits}\", or, if it holds data, add --minutes 10"
                 ))
             return
         }
@@ -84,6 +84,12 @@ struct ConfigurationSource {
     var defaultsVersion: Int? {
         let named = entries.first { $0.key == DefaultsVersion.key }.flatMap { Int(node: $0.entry.node) }
         return DefaultsVersion.of(Set(entries.map(\.key)), named: named)
+    }
+
+    /// The run folder.
+    var folder: String {
+        func text(_ key: String) -> String? { entries.first { $0.key == key }.flatMap { String(node: $0.entry.node) } }
+        return text("run.folder") ?? RunIdentity.defaultFolder(name: text("run.name") ?? "")
     }
 
     /// The place where the value of a key was given; the file for a default.

@@ -98,6 +98,10 @@ package struct RunSettings: ConfigurationFile {
             "coordinator.maxRestartsWithoutProgress", \.coordinator.maxRestartsWithoutProgress, .atLeast(0),
             "restarts without a new checkpoint before the run gives up"),
         ConfigurationKey(
+            "coordinator.setbacks", \.coordinator.setbacks, .within(0...10),
+            "how often a stage that collapses goes back to its last sound checkpoint, with a third of its learning rates"
+        ),
+        ConfigurationKey(
             "coordinator.windowSteps", \.coordinator.windowSteps, .atLeast(1),
             "maximum number of steps granted at a time"),
     ])
@@ -218,6 +222,7 @@ package struct CoordinatorConfiguration: Sendable, Equatable {
     /// Only the owner may be able to read this file.
     package var httpToken = ""
     package var maxRestartsWithoutProgress = 3
+    package var setbacks = 3
     /// A change such as `dmd2 set ratio=10` takes effect after the steps already granted.
     package var windowSteps = 32
 
@@ -258,7 +263,7 @@ package struct CheckpointConfiguration: Sendable, Equatable {
 
 /// A part of a run.
 package enum RunStage: String, Sendable, CaseIterable {
-    case prepare, teacher, classifier, pairs, distil, evaluate
+    case prepare, teacher, classifier, pairs, imitate, distil, evaluate
 
     /// Names of stages in the order of a run. Names that are not stages come last, in alphabetical order.
     package static func inOrder(_ names: [String]) -> [String] {

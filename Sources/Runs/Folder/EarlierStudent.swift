@@ -8,8 +8,11 @@ extension OwnedRunFolder {
     /// checkpoints and prepared data, which never change, so it takes little space. Returns what to tell the user; nil if there was no student. Call this
     /// before the journal is opened.
     package func makeRoom(forTeacherAfter step: Int) throws -> String? {
+        func folders(of stage: RunStage) -> [String] {
+            [layout.checkpoints(of: stage.rawValue).folder, layout.nodeCheckpoints(of: stage.rawValue).folder]
+        }
         guard layout.hasSaved(.distil) else {
-            try AtomicFile.remove(layout.pairs)
+            for path in [layout.pairs] + folders(of: .imitate) { try AtomicFile.remove(path) }
             return nil
         }
         let distil = RunStage.distil.rawValue
@@ -31,8 +34,7 @@ extension OwnedRunFolder {
             try files.copyItem(atPath: layout.journal, toPath: aside.journal)
             try Journal.writing(path: layout.journal).forget(stage: distil)
         }
-        let student = [layout.checkpoints(of: distil).folder, layout.nodeCheckpoints(of: distil).folder]
-        for path in results + student { try AtomicFile.remove(path) }
+        for path in results + folders(of: .imitate) + folders(of: .distil) { try AtomicFile.remove(path) }
         return "the student of this teacher is kept as the run \(aside.path); a new one follows"
     }
 }

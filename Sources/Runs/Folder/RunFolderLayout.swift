@@ -11,6 +11,9 @@ package struct RunFolderLayout: Sendable, Equatable {
     /// The resolved configuration.
     package var configuration: String { path + "/" + Self.configurationName }
     static let configurationName = "run.yaml"
+    /// The configuration that `--minutes` has chosen, and what it was chosen for.
+    package var choices: String { path + "/" + Self.choicesName }
+    package var budget: String { path + "/" + Self.budgetName }
     /// Events, plans, steps, metrics and checkpoints, for `sqlite3`.
     package var journal: String { path + "/journal.sqlite" }
     /// The results of the evaluation.
@@ -110,7 +113,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     }
 
     /// The files that a fresh start does not move.
-    static let stayingNames: Set = [lockName, previousName]
+    static let stayingNames: Set = [lockName, previousName, choicesName, budgetName]
+    private static let choicesName = "choices.yaml", budgetName = "choices.json"
     private static let lockName = "lock"
     private static let previousName = "previous"
 }

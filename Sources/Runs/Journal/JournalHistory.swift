@@ -10,10 +10,12 @@ extension Journal {
     package func history(after loggedLaunch: Int = 0) throws(JournalError) -> Coordinator.History {
         let offset = monotonicSeconds() - Date.now.timeIntervalSince1970
         let events = try runEvents()
-        return Coordinator.History(
+        var history = Coordinator.History(
             lastLaunchNumber: max(try lastLaunchNumber(), loggedLaunch), ratios: try ratioSchedules(),
             reached: try completedSteps(), updates: try studentHistories(),
             time: TimeLedger(events).shifted(by: offset), checkpoints: PublishedCheckpoints(events).shifted(by: offset))
+        for case .ratesLowered(let stage, let setbacks)? in events.map(\.event) { history.setbacks[stage] = setbacks }
+        return history
     }
 
     /// The state of the last launch, which has not ended.

@@ -21,31 +21,51 @@ package struct RunCheck: Codable, Sendable {
         (self.notices, self.outgrownTeacherSteps) = (notices, outgrownTeacherSteps)
     }
 
-    /// The worker's answer, one line of JSON.
-    package enum Answer: Codable, Sendable {
-        case sound(RunCheck)
-        case refused(status: ExitStatus, reason: String)
-    }
-
     /// Asks `dmd2-worker check`. `arguments` are those that the run is started with.
     ///
     /// Throws a `CommandFailure` with the worker's words if the run cannot begin.
-    package init(asking arguments: [String]) throws {
+    package init(asking arguments: [String]) throws { self = try WorkerAnswer.asking(["check"] + arguments) }
+}
+
+/// The settings that the worker has chosen for some data and minutes.
+package struct ChosenRun: Codable, Sendable {
+    /// The configuration: its text, or its path if it was to be stored.
+    package var configuration: String
+    /// Overrides for a run that continues, each as `section.key=value`.
+    package var overrides: [String]
+    /// What was found and chosen: a line each.
+    package var notes: [String]
+
+    package init(configuration: String, overrides: [String] = [], notes: [String]) {
+        (self.configuration, self.overrides, self.notes) = (configuration, overrides, notes)
+    }
+
+    /// Asks `dmd2-worker choose`. Throws a `CommandFailure` with the worker's words if it cannot.
+    package init(asking arguments: [String]) throws { self = try WorkerAnswer.asking(["choose"] + arguments) }
+}
+
+/// What a command of the worker prints for another program, as one line of JSON.
+package enum WorkerAnswer<Content: Codable & Sendable>: Codable, Sendable {
+    case sound(Content)
+    case refused(status: ExitStatus, reason: String)
+
+    fileprivate static func asking(_ arguments: [String]) throws -> Content {
         let worker = Process()
         let output = Pipe()
         worker.executableURL = URL(fileURLWithPath: try Installation.program("dmd2-worker"))
-        worker.arguments = ["check"] + arguments
+        worker.arguments = arguments
         worker.standardInput = FileHandle.nullDevice
         worker.standardOutput = output
         try worker.run()
         let bytes = output.fileHandleForReading.readDataToEndOfFile()
         worker.waitUntilExit()
-        guard let answer = try? JSONDecoder().decode(Answer.self, from: bytes) else {
+        guard let answer = try? JSONDecoder().decode(Self.self, from: bytes) else {
             let status = worker.terminationReason == .exit ? ExitStatus(rawValue: worker.terminationStatus) : nil
-            throw CommandFailure(status ?? .unexpectedFailure, "dmd2-worker cannot check the configuration here")
+            throw CommandFailure(
+                status ?? .unexpectedFailure, "dmd2-worker cannot \(arguments[0]) the configuration here")
         }
         switch answer {
-        case .sound(let check): self = check
+        case .sound(let content): return content
         case .refused(let status, let reason): throw CommandFailure(status, reason)
         }
     }

@@ -1,7 +1,14 @@
 import DMDKernels
 
+/// What updates the weight matrices. All other weights are always AdamW's.
+package enum MatrixOptimizer: String, Sendable, CaseIterable {
+    case adamW, muon
+}
+
 /// The constants of an AdamW optimiser (Loshchilov and Hutter 2019).
 package struct AdamWConfiguration: Sendable, Equatable {
+    /// Muon's momentum is `beta1`.
+    package var matrices = MatrixOptimizer.adamW
     /// Decay rates of the two moments.
     package var beta1: Float = 0.9
     package var beta2: Float = 0.999
@@ -22,8 +29,10 @@ package final class NetworkOptimizer {
     package let weights: NetworkWeights
     private let configuration: AdamWConfiguration
     package let ownership: Ownership
-    /// This rank's runs, and the ranges that change.
+    /// This rank's runs, and the ranges that AdamW changes.
     private let runs, trainedRanges: [Range<Int>]
+    /// Those of this rank's runs.
+    private let muonBlocks: [Muon.Block]
     /// Nil if `weights` are exact.
     package let rounding: WeightRounding?
     /// `weights` as a vector, and the exact weights. Without rounding they are the same.
@@ -38,15 +47,18 @@ package final class NetworkOptimizer {
 
     /// Averages start at the weights. Without an `owner`, it holds everything.
     ///
-    /// Traps: if a network on a device has an owner.
+    /// Traps: if a network on a device has an owner, or Muon.
     package init(
         _ weights: NetworkWeights, _ configuration: AdamWConfiguration, keepsAverage: Bool,
         furtherDecays: [Double] = [], owner: Owner? = nil
     ) {
         precondition(owner == nil || weights.device == nil, "NetworkOptimizer: a device holds whole vectors")
+        let usesMuon = configuration.matrices == .muon
+        precondition(!usesMuon || weights.device == nil, "NetworkOptimizer: a device has no Muon")
         (self.weights, self.configuration) = (weights, configuration)
         let ownership = Ownership(
-            weights.layout, rankCount: owner?.rankCount ?? 1, runLength: owner?.runLength ?? Ownership.usualRunLength)
+            weights.layout, rankCount: owner?.rankCount ?? 1, runLength: owner?.runLength ?? Ownership.usualRunLength,
+            keepsMuonBlocks: usesMuon)
         let runs = ownership.runs(of: owner?.rank ?? 0)
         func zeros() -> OwnedValues { OwnedValues(like: weights, runs: ownership.rankCount > 1 ? runs : nil) }
         func copy() -> OwnedValues {
@@ -54,7 +66,11 @@ package final class NetworkOptimizer {
             copy.copy(from: weights.parameters)
             return copy
         }
-        (self.ownership, self.runs, trainedRanges) = (ownership, runs, weights.layout.trainedRanges)
+        let blocks = usesMuon ? weights.layout.entries.flatMap(Muon.blocks) : []
+        (self.ownership, self.runs) = (ownership, runs)
+        trainedRanges = RangeSet(weights.layout.trainedRanges).subtracting(RangeSet(blocks.map(\.elements))).ranges.map(
+            \.self)
+        muonBlocks = blocks.filter { runs.contains(where: $0.elements.overlaps) }
         // Adapters are small.
         let rounds = owner?.roundsWeights == true && weights.precision == .bfloat16 && weights.adapted == nil
         rounding = rounds ? WeightRounding(weights.layout) : nil
@@ -63,6 +79,13 @@ package final class NetworkOptimizer {
         (firstMoment, secondMoment, average) = (zeros(), zeros(), keepsAverage ? copy() : nil)
         furtherAverages = furtherDecays.map { ($0, copy()) }
         takeOverWeights()
+    }
+
+    /// Another vector of which this rank holds the same parts. It starts as the average, or as the weights.
+    package func newVector() -> OwnedValues {
+        let vector = OwnedValues(like: weights, runs: isShared ? runs : nil)
+        vector.copy(from: average ?? master)
+        return vector
     }
 
     /// True if other ranks hold parts of it.
@@ -76,7 +99,7 @@ package final class NetworkOptimizer {
         computed.hasChangedOnHost()
     }
 
-    /// Clips the gradient by its norm, takes one AdamW step and moves the averages. Only trained weights change. Returns
+    /// Clips the gradient by its norm, takes one step and moves the averages. Only trained weights change. Returns
     /// the norm before clipping.
     ///
     /// `gradient` is the sum over microbatches, flat in the weights' layout. `scale` turns the sum into the mean.
@@ -99,6 +122,13 @@ package final class NetworkOptimizer {
             learningRate: learningRate, beta1: configuration.beta1, beta2: configuration.beta2,
             epsilon: configuration.epsilon, weightDecay: configuration.weightDecay, gradientScale: scale * clip,
             update: updateCount)
+        for block in muonBlocks {
+            let elements = block.elements
+            Muon.update(
+                block, weights: master[elements].onHost, gradient: gradient[elements].onHost,
+                momentum: firstMoment[elements].onHost, step)
+            if let average { arithmetic.move(average[elements], towards: master[elements], keep: averageKeep) }
+        }
         for run in runs {
             let trained = trainedRanges.filter(run.overlaps).map { $0.clamped(to: run) }
             arithmetic.adamW(

@@ -31,15 +31,18 @@ package struct Ownership: Sendable {
     /// The pieces of each tensor, and their owners.
     private let tensors: [[(elements: Range<Int>, rank: Int)]]
 
-    /// There are as many buckets as leave a run `runLength` elements.
-    package init(_ layout: ParameterLayout, rankCount: Int, runLength: Int = usualRunLength) {
+    /// There are as many buckets as leave a run `runLength` elements. With `keepsMuonBlocks`, those are the pieces of a matrix.
+    package init(
+        _ layout: ParameterLayout, rankCount: Int, runLength: Int = usualRunLength, keepsMuonBlocks: Bool = false
+    ) {
         precondition(rankCount > 0, "Ownership: \(rankCount) ranks")
         let count = layout.elementCount
         let runCount = rankCount * min(max(count / (rankCount * runLength), 1), Self.mostBuckets)
         // A piece belongs to the one of equal runs that holds its middle.
         var starts = [0]
         tensors = layout.entries.map { entry in
-            OptimizerStep.pieces(of: entry.elements).map { piece in
+            let blocks = keepsMuonBlocks ? Muon.blocks(of: entry).map(\.elements) : []
+            return (blocks.isEmpty ? OptimizerStep.pieces(of: entry.elements) : blocks).map { piece in
                 let run = (piece.lowerBound + piece.count / 2) * runCount / count
                 while starts.count <= run { starts.append(piece.lowerBound) }
                 return (piece, run % rankCount)
@@ -131,6 +134,12 @@ package final class OwnedValues {
         for run in runs {
             Elementwise.convert(vector[run].onHost.activations, into: self[run].onHost.activations, count: run.count)
         }
+        hasChangedOnHost()
+    }
+
+    /// Takes the values of another vector with the same runs.
+    package func copy(from other: OwnedValues) {
+        Elementwise.convert(other.onHost.activations, into: onHost.activations, count: onHost.count)
         hasChangedOnHost()
     }
 

@@ -3,7 +3,8 @@ package import DMDDatasets
 import DMDDiffusion
 import DMDKernels
 import DMDModels
-import DMDRuns
+package import DMDRuns
+import DMDTensors
 package import Yams
 
 extension NetworkConfiguration.NetworkType: ConfigurationValue {
@@ -39,24 +40,45 @@ extension UpdateRatio: ConfigurationValue {
     }
 }
 
-extension ElementType: ConfigurationValue {
-    package static var kind: String { "float32 or bfloat16" }
+/// A value that is one of a few words.
+package protocol ConfigurationWord: ConfigurationValue, CaseIterable, RawRepresentable<String> {}
+
+extension ConfigurationWord {
+    package static var kind: String {
+        let words = allCases.map(\.rawValue)
+        return words.dropLast().joined(separator: ", ") + " or " + words[words.count - 1]
+    }
 }
 
-extension DistillationConfiguration.StudentInput: ConfigurationValue {
-    package static var kind: String { "backwardSimulation or noisedData" }
+extension ElementType: ConfigurationWord {}
+extension ExampleLayout: ConfigurationWord {}
+extension ArrayTransform.Kind: ConfigurationWord {}
+extension DistillationConfiguration.Recipe: ConfigurationWord {}
+extension MatrixOptimizer: ConfigurationWord {}
+extension TeacherConfiguration.Sampler: ConfigurationWord {}
+extension DistillationConfiguration.StudentInput: ConfigurationWord {}
+extension DistillationConfiguration.EarlierCallLevels: ConfigurationWord {}
+extension DistillationConfiguration.CriticLevels: ConfigurationWord {}
+extension DistillationConfiguration.RegressionDistance: ConfigurationWord {}
+extension DistillationConfiguration.TeacherKind: ConfigurationWord {}
+
+extension GANWeight: ConfigurationValue {
+    package static var kind: String { "a number or auto" }
+
+    package init?(node: Node) {
+        guard let weight = Double(node: node).map(Self.fixed) ?? (node.scalar?.string == "auto" ? .byShare : nil) else {
+            return nil
+        }
+        self = weight
+    }
+
+    package var yaml: String { number?.yaml ?? "auto" }
 }
 
-extension DistillationConfiguration.EarlierCallLevels: ConfigurationValue {
-    package static var kind: String { "fromNextCall or all" }
-}
-
-extension DistillationConfiguration.RegressionDistance: ConfigurationValue {
-    package static var kind: String { "mse or features" }
-}
-
-extension DistillationConfiguration.TeacherKind: ConfigurationValue {
-    package static var kind: String { "network or closedForm" }
+extension ConfigurationRule where Value == GANWeight {
+    static var weight: Self {
+        Self("at least 0") { $0.number ?? 0 >= 0 ? nil : "\($0.yaml) is negative" }
+    }
 }
 
 extension DataConfiguration.Source: ConfigurationValue {
@@ -107,24 +129,13 @@ package struct ArrayNames: ConfigurationValue, ExpressibleByArrayLiteral {
     package var yaml: String { names.count > 1 ? names.yaml : (names.first ?? "").yaml }
 }
 
-extension ExampleLayout: ConfigurationValue {
-    package static var kind: String { "auto, first, last or files" }
-}
-
-extension ArrayTransform.Kind: ConfigurationValue {
-    package static var kind: String { "auto, linear, log, shares, sharesByEnergy or quantiles" }
-}
-
-extension TeacherConfiguration.Sampler: ConfigurationValue {
-    package static var kind: String { "heun or trigFlow" }
-}
-
 extension EvaluationConfiguration.StudentWeights: ConfigurationValue {
-    package static var kind: String { "average, raw or a decay" }
+    package static var kind: String { "average, best, raw or a decay" }
 
     package init?(node: Node) {
         switch node.scalar?.string {
         case "average": self = .average
+        case "best": self = .best
         case "raw": self = .raw
         default:
             guard let decay = Double(node: node) else { return nil }
@@ -135,6 +146,7 @@ extension EvaluationConfiguration.StudentWeights: ConfigurationValue {
     package var yaml: String {
         switch self {
         case .average: "average"
+        case .best: "best"
         case .raw: "raw"
         case .furtherAverage(let decay): decay.yaml
         }

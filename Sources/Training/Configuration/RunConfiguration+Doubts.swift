@@ -6,7 +6,19 @@ import Foundation
 extension RunConfiguration {
     /// What makes a poor student, though a run can use it.
     package var doubts: [(fact: String, advice: String)] {
-        (teacher.model?.doubts ?? []) + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt].compactMap { $0 }
+        (teacher.model?.doubts ?? [])
+            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt].compactMap { $0 }
+    }
+
+    private var laterCallDoubt: (fact: String, advice: String)? {
+        let highest = Double(network.noiseSchedule.sigma(distil.maxIndex))
+        guard distil.earlierCallLevels == .fromNextCall, let next = distil.studentSigmas.dropFirst().first,
+            next >= highest
+        else { return nil }
+        return (
+            "the student's first call is matched at one noise level only, because distil.maxIndex, \(NumberText.figure(highest)), is below the second call's",
+            "raise distil.maxIndex, or set distil.earlierCallLevels to all"
+        )
     }
 
     /// A moving average starts at the untrained weights, and keeps decay^updates of them. This share spoils it.
@@ -16,7 +28,8 @@ extension RunConfiguration {
 
     private var teacherAverageDoubt: (fact: String, advice: String)? {
         let share = pow(teacher.emaDecay, Double(teacher.steps))
-        guard !teacher.isGiven, teacher.steps >= Self.fewestTeacherSteps, share > Self.harmfulShare else { return nil }
+        guard !teacher.isGiven, !teacher.emaRamp, teacher.steps >= Self.fewestTeacherSteps, share > Self.harmfulShare
+        else { return nil }
         return (
             "after \(NumberText.count(teacher.steps)) steps, the teacher's average is \(Int((100 * share).rounded()))% untrained weights",
             "set teacher.emaHalfLifeImages to \(teacher.steps * teacher.batch / 10) or less"
@@ -25,7 +38,9 @@ extension RunConfiguration {
 
     private var studentAverageDoubt: (fact: String, advice: String)? {
         let (updates, share) = (distil.studentUpdates, pow(distil.emaDecay, Double(distil.studentUpdates)))
-        guard evaluate.student == .average, updates >= Self.fewestStudentUpdates, share > Self.harmfulShare else {
+        guard evaluate.student == .average, !distil.emaRamp, updates >= Self.fewestStudentUpdates,
+            share > Self.harmfulShare
+        else {
             return nil
         }
         return (

@@ -43,8 +43,9 @@ extension RunConfiguration {
                     : "is for networks with a text encoder of their own; name prompts in data.source, or leave it out"
             },
             ConfigurationRelation("distil.prompts", ["distil.ganWeight", "distil.studentInput"]) {
-                $0.distil.prompts.isEmpty || !$0.distil.usesGAN && $0.distil.studentInput == .backwardSimulation
-                    ? nil : "has captions without pictures; use distil.ganWeight 0 and no noisedData"
+                $0.distil.prompts.isEmpty || !$0.distil.usesRealImages && $0.distil.studentInput == .backwardSimulation
+                    ? nil
+                    : "has captions without pictures; use distil.recipe plain, distil.ganWeight 0 and no noisedData"
             },
             ConfigurationRelation("distil.studentInput", ["distil.studentSigmas"]) {
                 $0.distil.studentInput == .noisedData && $0.distil.studentSigmas.count == 1
@@ -58,6 +59,15 @@ extension RunConfiguration {
                 return
                     "\(decay.yaml) is not in distil.emaFurtherDecays (\($0.distil.emaFurtherDecays.yaml)); add it there"
             },
+            ConfigurationRelation("evaluate.student", ["distil.keepsBest"]) {
+                $0.evaluate.student == .best && !$0.distil.keepsBest
+                    ? "best needs distil.keepsBest true; use average" : nil
+            },
+            ConfigurationRelation("launch.device", ["teacher.optimizer", "distil.optimizer"]) {
+                $0.launch.deviceChoice.isOwnKernels || ![$0.teacher.optimizer, $0.distil.optimizer].contains(.muon)
+                    ? nil
+                    : "\($0.launch.device) has no Muon; use cpu, or set teacher.optimizer and distil.optimizer to adamW"
+            },
             ConfigurationRelation("network.channelMultipliers", networkKeyNames + headKeys, headProblem),
             ConfigurationRelation("distil.headResolutions", networkKeyNames + headKeys, headResolutionsProblem),
             ConfigurationRelation("launch.device", networkKeyNames) {
@@ -68,11 +78,11 @@ extension RunConfiguration {
                         + "CPU alone; use cpu"
             },
             ConfigurationRelation("distil.matchingWeight", ["distil.ganWeight"]) {
-                $0.distil.matchingWeight == 0 && !$0.distil.usesGAN
+                $0.distil.matchingWeight == 0 && !$0.distil.usesGAN && !$0.distil.usesObservables
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
             ConfigurationRelation("distil.criticGanWeight", ["distil.ganWeight"]) {
-                $0.distil.usesGAN && $0.distil.criticGanWeight == 0
+                ($0.distil.usesGAN || $0.distil.observableShare > 0) && $0.distil.criticGanWeight == 0
                     ? "0 leaves the discriminator untrained; make it positive, or set distil.ganWeight 0 too" : nil
             },
             ConfigurationRelation("distil.pairs", ["distil.regressionWeight"]) {

@@ -3,6 +3,7 @@ import DMDDiffusion
 import DMDEvaluation
 import DMDModels
 package import DMDRuns
+import DMDTensors
 
 extension RunConfiguration {
     /// The values that an error message suggests.
@@ -11,7 +12,7 @@ extension RunConfiguration {
     /// Every key of the file, in the order in which it is written.
     package static let schema: [ConfigurationKey<Self>] =
         RunSettings.schema.map { $0.inside(\.settings) } + dataKeys + networkKeys + precisionKeys + teacherKeys
-        + classifierKeys + distilKeys + evaluateKeys
+        + classifierKeys + imitateKeys + distilKeys + evaluateKeys
 
     private static let dataKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
@@ -46,6 +47,10 @@ extension RunConfiguration {
                 + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy), "
                 + "or the ranks of total, layers and cells as normal numbers (quantiles)"),
         ConfigurationKey(
+            "data.whitening", \.data.whitening, .within(0...1),
+            "how far the strong and the weak patterns of arrays are then brought to one size; 0 = not at all, 1 = fully",
+            before: "0.0"),
+        ConfigurationKey(
             "data.calorimeter", \.data.calorimeter, .any,
             "detector geometry of the values: photons, electrons, par04, or the path of a CaloChallenge binning file; empty = "
                 + "none", files: Set(Calorimeter.builtIn.keys)),
@@ -65,7 +70,7 @@ extension RunConfiguration {
     private static let networkKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
-            "U-Net (adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
+            "U-Net (grid, adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
                 + "or the architecture of the folder in teacher.weights (stableDiffusion, unet2d, transformer2d)"),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
@@ -91,7 +96,7 @@ extension RunConfiguration {
             binding: .stage(.teacher)),
         ConfigurationKey(
             "network.patch", \.network.patch, .positiveElements,
-            "patch size of a dit: height and width for images, a size for each axis of arrays; [] = at most 64 patches",
+            "patch size of a dit or grid: height and width for images, a size for each axis of arrays; [] = at most 64 patches",
             binding: .stage(.teacher), before: "[]"),
         ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
@@ -143,7 +148,11 @@ extension RunConfiguration {
             "teacher.microbatches", \.teacher.microbatches, .powerOfTwo,
             "microbatches per batch, shared among the ranks",
             formerly: "teacher.shards"),
-        ConfigurationKey("teacher.learningRate", \.teacher.learningRate, .positive, "AdamW learning rate"),
+        ConfigurationKey(
+            "teacher.optimizer", \.teacher.optimizer, .any,
+            "optimiser of the weight matrices; all other weights have AdamW",
+            before: "adamW"),
+        ConfigurationKey("teacher.learningRate", \.teacher.learningRate, .positive, "learning rate"),
         ConfigurationKey("teacher.weightDecay", \.teacher.weightDecay, .notNegative, "AdamW weight decay"),
         ConfigurationKey(
             "teacher.warmupSteps", \.teacher.warmupSteps, .atLeast(0),
@@ -166,10 +175,15 @@ extension RunConfiguration {
             "teacher.emaHalfLifeImages", \.teacher.emaHalfLifeImages, .atLeast(1),
             "EMA half-life, in images"),
         ConfigurationKey(
+            "teacher.emaRamp", \.teacher.emaRamp, .any,
+            "true = the EMA spans at most about the last twentieth of the steps so far",
+            before: "false"),
+        ConfigurationKey(
             "teacher.sampler", \.teacher.sampler, .any,
             "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
-                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); or DDIM with one network evaluation "
-                + "a step, which suits flow models (ddim)", binding: .stage(.distil),
+                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); with one network evaluation "
+                + "a step, DDIM, which suits flow models (ddim), or Adams-Bashforth in that angle, at the levels of "
+                + "teacher.logSigmaMean (multistep)", binding: .stage(.distil),
             before: "heun"),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
@@ -188,7 +202,29 @@ extension RunConfiguration {
         ConfigurationKey("classifier.learningRate", \.classifier.learningRate, .positive, "AdamW learning rate"),
     ]
 
+    private static let imitateKeys: [ConfigurationKey<Self>] = [
+        ConfigurationKey(
+            "imitate.steps", \.imitate.steps, .atLeast(0),
+            "steps of regression on samples that the teacher draws on the way, as the student's start; 0 = none",
+            before: "0"),
+        ConfigurationKey("imitate.learningRate", \.imitate.learningRate, .positive, "learning rate", before: "0.001"),
+        ConfigurationKey(
+            "imitate.teacherSteps", \.imitate.teacherSteps, .within(2...1000),
+            "steps of teacher.sampler for each sample",
+            before: "8"),
+        ConfigurationKey(
+            "imitate.reuse", \.imitate.reuse, .within(1...1000), "steps that each sample serves", before: "4"),
+        ConfigurationKey(
+            "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
+            "checkpoint interval, in steps",
+            binding: .never, before: "500"),
+    ]
+
     private static let distilKeys: [ConfigurationKey<Self>] = [
+        ConfigurationKey(
+            "distil.recipe", \.distil.recipe, .any,
+            "the defaults of other keys: those of this page (plain), the official program's (paper), or those for runs of "
+                + "thousands of updates (short)", before: "plain"),
         ConfigurationKey(
             "distil.teacher", \.distil.teacher, .any,
             "score that the student matches: of the teacher network, or the exact one of mixture2d (closedForm)"),
@@ -224,6 +260,10 @@ extension RunConfiguration {
             "noise levels of the distribution-matching loss for sampling steps before the last: from the next step's "
                 + "level up (fromNextCall), or all"),
         ConfigurationKey(
+            "distil.criticLevels", \.distil.criticLevels, .any,
+            "noise levels at which the critic learns to denoise: those of the distribution-matching loss (matched), or all",
+            before: "matched"),
+        ConfigurationKey(
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
             "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance"),
         ConfigurationKey(
@@ -246,6 +286,9 @@ extension RunConfiguration {
             "distil.loraAlpha", \.distil.loraAlpha, .positive,
             "LoRA alpha: the adapters are scaled by loraAlpha / loraRank"),
         ConfigurationKey(
+            "distil.optimizer", \.distil.optimizer, .any,
+            "optimiser of the weight matrices of student and critic; all other weights have AdamW", before: "adamW"),
+        ConfigurationKey(
             "distil.studentLearningRate", \.distil.studentLearningRate, .positive,
             "learning rate of the student; auto = 4e-4 for one sampling step, 2e-4 for several",
             following: { $0.distil.callDependentSettings.studentLearningRate }, followsByDefault: true),
@@ -253,7 +296,7 @@ extension RunConfiguration {
             "distil.criticLearningRate", \.distil.criticLearningRate, .positive,
             "learning rate of critic and discriminator; auto = 8e-4 for one sampling step, 4e-4 for several",
             following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
-        ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1"),
+        ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),
         ConfigurationKey("distil.weightDecay", \.distil.weightDecay, .notNegative, "AdamW weight decay"),
         ConfigurationKey(
@@ -272,7 +315,19 @@ extension RunConfiguration {
             "distil.pairHeunSteps", \.distil.pairHeunSteps, .atLeast(2),
             "steps of teacher.sampler for each pair; n Heun steps take 2n - 1 network evaluations"),
         ConfigurationKey(
-            "distil.ganWeight", \.distil.ganWeight, .notNegative, "weight of the GAN loss for the student; 0 = no GAN"),
+            "distil.ganWeight", \.distil.ganWeight, .weight,
+            "weight of the GAN loss for the student; 0 = no GAN, auto = what gives it distil.ganShare"),
+        ConfigurationKey(
+            "distil.ganShare", \.distil.ganShare, .positive,
+            "with ganWeight auto: norm of the GAN's gradient at the samples, as a multiple of the matching gradient's",
+            before: "1.0"),
+        ConfigurationKey(
+            "distil.observableShare", \.distil.observableShare, .notNegative,
+            "the same for a second discriminator, which reads statistics of the samples; 0 = none", before: "0.0"),
+        ConfigurationKey(
+            "distil.coverageShare", \.distil.coverageShare, .notNegative,
+            "the same for the energy distance between these statistics and the data's, which keeps rare examples; 0 = none",
+            before: "0.0"),
         ConfigurationKey(
             "distil.criticGanWeight", \.distil.criticGanWeight, .notNegative, "weight of the GAN loss for the critic"),
         ConfigurationKey(
@@ -299,6 +354,14 @@ extension RunConfiguration {
             "distil.emaDecay", \.distil.emaDecay, .belowOne,
             "EMA decay of the student's weights, per student update"),
         ConfigurationKey(
+            "distil.emaRamp", \.distil.emaRamp, .any,
+            "true = the EMA spans at most about the last twentieth of the updates so far",
+            before: "false"),
+        ConfigurationKey(
+            "distil.keepsBest", \.distil.keepsBest, .any,
+            "true = compare the EMA with held-out data ten times, and also keep the last one that is not clearly worse than the best",
+            before: "false"),
+        ConfigurationKey(
             "distil.emaFurtherDecays", \.distil.emaFurtherDecays, .decays, "decays of further EMAs to keep"),
         ConfigurationKey(
             "distil.checkpointEverySteps", \.distil.checkpointEverySteps, .atLeast(1),
@@ -317,7 +380,7 @@ extension RunConfiguration {
         ConfigurationKey("evaluate.batch", \.evaluate.batch, .atLeast(1), "sampling batch size per rank, in images"),
         ConfigurationKey(
             "evaluate.student", \.evaluate.student, .any,
-            "student weights to evaluate: average (the EMA), raw, or one of distil.emaFurtherDecays",
+            "student weights to evaluate: average (the EMA), best (of distil.keepsBest), raw, or one of distil.emaFurtherDecays",
             mayChangeOnResume: true),
         ConfigurationKey(
             "evaluate.everyStudentUpdates", \.evaluate.everyStudentUpdates, .atLeast(0),

@@ -28,6 +28,9 @@ package struct RunConfiguration: ConfigurationFile {
     /// The stage that trains the judge of the evaluation.
     package var classifier = ClassifierConfiguration()
 
+    /// The stage that gives the student its start.
+    package var imitate = ImitationConfiguration()
+
     /// The stage that distils the teacher into the student.
     package var distil = DistillationConfiguration()
 
@@ -111,6 +114,9 @@ package struct DataConfiguration: Sendable, Equatable {
     /// What happens to the numbers of an array before the networks learn them.
     package var transform = ArrayTransform.Kind.auto
 
+    /// The strength of the ``Whitening`` that follows, from 0 for none to 1.
+    package var whitening = 0.0
+
     /// The detector whose cells the values are: `photons`, `electrons` or `par04`, which are built in, or the path of its
     /// description. Empty: none.
     package var calorimeter = ""
@@ -130,5 +136,6 @@ extension RunConfiguration {
         FormerDefault("distil.criticLearningRate", upTo: 2, "8e-4"),
         FormerDefault("data.examples", upTo: 3, "first"),
         FormerDefault("data.transform", upTo: 4, "linear"),
+        FormerDefault("coordinator.setbacks", upTo: 4, "0"),
     ]
 }

@@ -18,6 +18,12 @@ extension ClassifierConfiguration {
     }
 }
 
+extension ImitationConfiguration {
+    var learningRateSchedule: LearningRateSchedule {
+        LearningRateSchedule(peak: Float(learningRate), warmupUpdates: 20, totalUpdates: steps, decayFraction: 0.7)
+    }
+}
+
 extension DistillationConfiguration {
     var studentLearningRateSchedule: LearningRateSchedule {
         learningRateSchedule(peak: studentLearningRate, decayFraction: decayFraction)

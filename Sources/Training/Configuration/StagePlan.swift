@@ -20,6 +20,7 @@ package struct StagePlan: Sendable, Equatable {
         if !configuration.teacher.isGiven { stages.append(.teacher) }
         if needsClassifier { stages.append(.classifier) }
         if regresses { stages.append(.pairs) }
+        if configuration.imitate.steps > 0 { stages.append(.imitate) }
         stages.append(.distil)
         if !isProbe { stages.append(.evaluate) }
         names = stages.filter { stage in last.map { stage.isAtMost($0) } ?? true }.map(\.rawValue)

@@ -118,6 +118,7 @@ extension EvaluationConfiguration.StudentWeights {
     fileprivate var exported: ExportedValues {
         switch self {
         case .raw: .raw
+        case .best: .best
         case .average: .average
         case .furtherAverage(let decay): .furtherAverage(decay: decay)
         }
@@ -138,6 +139,8 @@ package enum ExportedValues: Sendable, Equatable {
     case raw
     /// Its moving average.
     case average
+    /// The average that was nearest to held-out data.
+    case best
     /// Another moving average, of `distil.emaFurtherDecays`.
     case furtherAverage(decay: Double)
 
@@ -145,6 +148,7 @@ package enum ExportedValues: Sendable, Equatable {
     package var name: String {
         switch self {
         case .raw: "raw"
+        case .best: "best"
         case .average: "average"
         case .furtherAverage(let decay): "average-\(decay)"
         }

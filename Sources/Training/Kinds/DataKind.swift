@@ -1,4 +1,5 @@
 package import DMDDatasets
+package import DMDDiffusion
 package import DMDFiles
 package import DMDModels
 package import DMDRuns
@@ -49,6 +50,15 @@ package protocol DataKind: Sendable {
     /// The transform between array values and network inputs; nil for images.
     func transform() throws(CheckpointError) -> ArrayTransform?
 
+    /// What the losses on observables compare. `examples` are those that the networks learn. By default they follow from the shape.
+    func observables(of examples: any ExampleSource) -> any ExampleObservables
+
+    /// Up to `count` of the `examples` that ``open()`` returned, spread over all, in the networks' numbers. It writes nothing.
+    func sample(of examples: any ExampleSource, count: Int) throws -> [[Float]]
+
+    /// The examples that no network learns, beside those that they do. By default there are none.
+    func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)?
+
     /// The samples that show a run's progress; nil if people could not read them.
     func sampleSheet(of examples: any ExampleSource) throws -> SampleSheet?
 
@@ -85,6 +95,16 @@ extension DataKind {
     }
     package var valuesAreBounded: Bool { false }
     package func transform() -> ArrayTransform? { nil }
+    package func sample(of examples: any ExampleSource, count: Int) -> [[Float]] {
+        // Broken pictures are left out later too.
+        SampleSheet.spread(Array(0..<examples.count), count: min(count, examples.count)).compactMap {
+            try? examples.examples([$0]).pixels
+        }
+    }
+    package func heldOut(beside examples: any ExampleSource) -> (any ExampleSource)? { nil }
+    package func observables(of examples: any ExampleSource) -> any ExampleObservables {
+        ShapeObservables(configuration.network, decoding: valuesAreBounded ? ShapeObservables.clipping : nil)
+    }
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? { nil }
     package func evaluatedCount(of examples: any ExampleSource) -> Int { configuration.evaluate.images }

@@ -62,7 +62,8 @@ extension PictureKind {
             ? "the training of a teacher"
             : distil.usesGAN
                 ? "distil.ganWeight \(distil.ganWeight.yaml)"
-                : distil.studentInput == .noisedData ? "distil.studentInput noisedData" : nil
+                : distil.studentInput == .noisedData
+                    ? "distil.studentInput noisedData" : distil.usesRealImages ? "their observables" : nil
         if let reason, !source.hasImages {
             throw DataMismatch(
                 found: "prompts without pictures", wanted: "pictures for \(reason)",

@@ -8,12 +8,15 @@ import Foundation
 typealias ReadableCheckpoint = (checkpoint: Checkpoint, folder: String, readers: [String: Int])
 
 /// The content of a stage's checkpoint: weights, moving average, both moments and the number of updates of each
-/// network.
+/// network, and the stage's named numbers.
 ///
-/// Tensors are named ROLE.NAME, ROLE.average.NAME, ROLE.moment1.NAME and ROLE.moment2.NAME. Those of a further average
+/// Tensors are named ROLE.NAME, ROLE.average.NAME, ROLE.moment1.NAME and ROLE.moment2.NAME, and ROLE.best.NAME. Those of a further average
 /// are named ROLE.average-DECAY.NAME. Nothing depends on the number of ranks.
 struct StageState {
-    let networks: [TrainedNetwork]
+    private let stage: any TrainingStage
+    var networks: [TrainedNetwork] { stage.networks }
+
+    init(_ stage: any TrainingStage) { self.stage = stage }
 
     /// The entry of the manifest that says whether the stage was complete.
     static let completeKey = "complete"
@@ -22,6 +25,7 @@ struct StageState {
     enum Part: String, CaseIterable {
         case weights = ""
         case average = "average."
+        case best = "best."
         case moment1 = "moment1."
         case moment2 = "moment2."
     }
@@ -56,6 +60,7 @@ struct StageState {
             switch values {
             case .raw: Part.weights.rawValue
             case .average: Part.average.rawValue
+            case .best: Part.best.rawValue
             case .furtherAverage(let decay): prefix(furtherDecay: decay)
             }
         let prefix = "\(role).\(part)"
@@ -71,10 +76,14 @@ struct StageState {
     private static let furtherAveragePrefix = "average-"
     fileprivate static func prefix(furtherDecay decay: Double) -> String { furtherAveragePrefix + "\(decay)." }
 
-    /// The updates of each network, for the manifest.
+    /// The updates of each network and the stage's numbers, for the manifest. The text of a number gives its bits back.
     var metadata: [String: String] {
-        Dictionary(uniqueKeysWithValues: networks.map { ("updates.\($0.name)", String($0.optimizer.updateCount)) })
+        Dictionary(
+            uniqueKeysWithValues: networks.map { ("updates.\($0.name)", String($0.optimizer.updateCount)) }
+                + stage.state.map { (Self.statePrefix + $0, String($1)) })
     }
+
+    private static let statePrefix = "state."
 
     /// Replaces the state by that of a checkpoint. All ranks read their files at the same time, and send each tensor to those
     /// that hold it. Collective.
@@ -153,6 +162,10 @@ struct StageState {
             network.optimizer.updateCount = updates
             network.optimizer.takeOverWeights()
         }
+        stage.state = checkpoint.manifest.metadata.reduce(into: [:]) { state, entry in
+            guard entry.key.hasPrefix(Self.statePrefix) else { return }
+            state[String(entry.key.dropFirst(Self.statePrefix.count))] = Double(entry.value)
+        }
     }
 
     /// SHA-256 over the names and values of all weights and moving averages, lower-case hexadecimal. Collective.
@@ -177,7 +190,7 @@ extension TrainedNetwork {
     fileprivate func vectors(weights: OwnedValues) -> [StageState.Vector] {
         let parts: [(StageState.Part, OwnedValues?)] = [
             (.weights, weights), (.moment1, optimizer.firstMoment), (.moment2, optimizer.secondMoment),
-            (.average, optimizer.average),
+            (.average, optimizer.average), (.best, best),
         ]
         let named =
             parts.compactMap { part, values in values.map { (part.rawValue, $0) } }

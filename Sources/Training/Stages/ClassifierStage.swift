@@ -12,7 +12,7 @@ package final class ClassifierStage: TrainingStage {
     package let checkpointInterval = 0
     package let networks: [TrainedNetwork]
 
-    let classifier: ImageClassifier
+    package let classifier: ImageClassifier
     package let images: TrainingImages
     private let movesImages: Bool
     private let seed: UInt64

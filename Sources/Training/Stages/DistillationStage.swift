@@ -18,7 +18,7 @@ package final class DistillationStage: TrainingStage {
 
     // Names of metrics, beside those of `StudentMetric`.
     private static let matchingLoss = "loss.matching", ganLoss = "loss.gan", regressionLoss = "loss.regression"
-    private static let denoisingLoss = "loss.denoising"
+    private static let denoisingLoss = "loss.denoising", observableLoss = "loss.observables"
 
     /// The measurements of a student update besides its losses.
     private let observed: [StudentMetric]
@@ -30,6 +30,9 @@ package final class DistillationStage: TrainingStage {
     private let classes: Int
     private let seed: UInt64
     private let regression: Regression?
+    let observables: RealObservables?
+    private var shares: GradientShares
+    private var leastDistance: Double?, bestUpdates: Double?
     private let evaluated: EvaluationConfiguration.StudentWeights
 
     /// The targets of the regression loss, and the distance between them and the student's images.
@@ -46,20 +49,22 @@ package final class DistillationStage: TrainingStage {
         var draws: DistillationDraws
         /// Nil until the student has drawn them.
         var images: Tensor?
+        var observedRows: Tensor?
     }
     /// What this step has drawn so far, by microbatch. The critic's update uses the images of the student's again.
     private var turns: [Int: Turn] = [:]
 
-    /// Student and critic start from `trained`, the weights of the teacher's network. The student learns to match
-    /// `teacher`. Nil means that network.
+    /// Student and critic start from `trained`, the weights of the teacher's network. A student that has imitated the teacher starts from `start`.
     package init(
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
-        teacher: FrozenTeacher? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
+        start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
-        regression: Regression? = nil, evaluated: EvaluationConfiguration.StudentWeights = .average, seed: UInt64,
+        regression: Regression? = nil, observables: RealObservables? = nil,
+        evaluated: EvaluationConfiguration.StudentWeights = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)
+        (self.observables, shares) = (observables, GradientShares(configuration))
         (self.images, self.classes, self.seed) = (images, classes, seed)
         goal = .studentUpdates(
             count: configuration.studentUpdates, ratio: configuration.ratio.first,
@@ -67,13 +72,15 @@ package final class DistillationStage: TrainingStage {
             control: configuration.ratio == .automatic ? RatioControl(batch: configuration.batch) : nil)
         (microbatches, batch) = (configuration.microbatches, configuration.batch)
         checkpointInterval = configuration.checkpointEverySteps
-        let teacher = teacher ?? FrozenTeacher(denoiser: denoiser, weights: trained)
-        step = DistillationStep(denoiser, teacher: teacher.denoiser, configuration)
+        let teacher = FrozenTeacher(configuration, denoiser: denoiser, trained: trained)
+        step = DistillationStep(denoiser, teacher: teacher.denoiser, configuration, observables: observables)
         weights = .init(
             teacher: teacher.weights,
-            student: step.critic.studentWeights(from: trained, precision: precision.student, seed: seed),
+            student: start?.copied(precision: precision.student)
+                ?? step.critic.studentWeights(from: trained, precision: precision.student, seed: seed),
             critic: step.critic.weights(from: trained, precision: precision.critic, seed: seed))
         var optimizer = AdamWConfiguration()
+        optimizer.matrices = configuration.optimizer
         optimizer.beta1 = Float(configuration.beta1)
         optimizer.beta2 = Float(configuration.beta2)
         optimizer.weightDecay = Float(configuration.weightDecay)
@@ -91,17 +98,18 @@ package final class DistillationStage: TrainingStage {
             TrainedNetwork(
                 name: "student", optimizer: student,
                 learningRate: configuration.studentLearningRateSchedule,
-                averageKeep: Float(configuration.emaDecay),
+                averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp,
+                best: configuration.keepsBest ? student.newVector() : nil,
                 follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
                 metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
-                    + observed.map(\.rawValue)),
+                    + observed.map(\.rawValue) + shares.losses.map(\.normName)),
             TrainedNetwork(
                 name: "critic",
                 optimizer: NetworkOptimizer(weights.critic, optimizer, keepsAverage: false, owner: owner),
                 learningRate: configuration.criticLearningRateSchedule,
                 // The ratio can change, so the number of critic updates is not known in advance.
                 decayPace: student, averageKeep: 0,
-                metricNames: [Self.denoisingLoss]
+                metricNames: [Self.denoisingLoss] + (configuration.observableShare > 0 ? [Self.observableLoss] : [])
                     + (configuration.usesGAN
                         ? [StudentMetric.headLoss, .realLogit, .generatedLogit].map(\.rawValue) : [])),
         ]
@@ -109,6 +117,19 @@ package final class DistillationStage: TrainingStage {
 
     /// The student's updates so far.
     var studentUpdates: Int { networks[Self.student].optimizer.updateCount }
+
+    /// The moving average of the student's weights.
+    var average: OwnedValues { networks[Self.student].optimizer.average ?? networks[Self.student].optimizer.master }
+
+    /// Keeps the average as the best student, unless its distance from the data exceeds the least so far by more than chance
+    /// explains. Returns the updates of the student that is kept.
+    func offerStudent(distance: Double, standardError: Double) -> Int {
+        if distance <= (leastDistance ?? .infinity) + 3 * standardError {
+            networks[Self.student].best?.copy(from: average)
+            (leastDistance, bestUpdates) = (min(distance, leastDistance ?? distance), Double(studentUpdates))
+        }
+        return Int(bestUpdates ?? 0)
+    }
 
     /// The result of the run: the set of the student's weights that is evaluated.
     ///
@@ -118,6 +139,7 @@ package final class DistillationStage: TrainingStage {
         let weights =
             switch evaluated {
             case .average: student.average
+            case .best: networks[Self.student].best
             case .raw: student.master
             case .furtherAverage(let decay): student.furtherAverages.first { $0.decay == decay }?.values
             }
@@ -134,8 +156,8 @@ package final class DistillationStage: TrainingStage {
     ) throws -> [String: Float] {
         let draws = try turns[microbatch]?.draws ?? draw(step: index, microbatch: microbatch, kind)
         if network == Self.student {
-            let result = step.studentGradient(draws, weights, gradient: gradient)
-            turns[microbatch] = Turn(draws: draws, images: result.images)
+            let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient)
+            turns[microbatch] = Turn(draws: draws, images: result.images, observedRows: result.observedRows)
             var metrics = [
                 Self.matchingLoss: result.matching?.loss ?? 0, Self.ganLoss: result.adversarialLoss ?? 0,
             ]
@@ -156,15 +178,35 @@ package final class DistillationStage: TrainingStage {
             for metric in observed {
                 metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real)
             }
+            for loss in shares.losses { metrics[loss.normName] = result.norms[loss] ?? 0 }
             return metrics
         } else {
             let images = turns[microbatch]?.images ?? step.images(draws, weights)
-            let result = step.criticGradient(draws, images: images, weights, gradient: gradient)
+            let result = step.criticGradient(
+                draws, images: images, observedRows: turns[microbatch]?.observedRows, weights, gradient: gradient)
             var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
+            metrics[Self.observableLoss] = result.observableLoss
             metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
             metrics[StudentMetric.realLogit.rawValue] = result.realLogit
             metrics[StudentMetric.generatedLogit.rawValue] = result.generatedLogit
             return metrics
+        }
+    }
+
+    package func didUpdate(network: Int, metrics: [String: Double]) {
+        guard network == Self.student else { return }
+        for loss in shares.losses { shares.note(metrics[loss.normName] ?? 0, of: loss) }
+    }
+
+    package var state: [String: Double] {
+        get {
+            var state = Dictionary(uniqueKeysWithValues: shares.norms.map { ($0.normName, $1) })
+            (state["best.distance"], state["best.updates"]) = (leastDistance, bestUpdates)
+            return state
+        }
+        set {
+            for loss in shares.losses { shares.norms[loss] = newValue[loss.normName] }
+            (leastDistance, bestUpdates) = (newValue["best.distance"], newValue["best.updates"])
         }
     }
 
@@ -186,11 +228,23 @@ package final class DistillationStage: TrainingStage {
 
     private func draw(step index: Int, microbatch: Int, _ kind: StepKind) throws -> DistillationDraws {
         let (real, condition) = try examples(step: index, microbatch: microbatch)
-        return DistillationDraws(
+        var draws = DistillationDraws(
             configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: classes, seed: seed,
             step: index, firstSample: microbatch * microbatchSize, realImages: real, realCondition: condition,
             updatesStudent: kind == .criticAndStudent)
+        draws.observables = observables.flatMap {
+            !configuration.usesObservables
+                ? nil
+                : ObservableDraws(
+                    $0, count: microbatchSize, seed: seed, step: index, firstSample: microbatch * microbatchSize)
+        }
+        return draws
     }
+}
+
+extension StudentLoss {
+    /// The name of its gradient's norm before a share weighs it, as a metric and in the stage's state.
+    fileprivate var normName: String { "unweighted_gradient.\(rawValue)" }
 }
 
 extension StudentMetric {

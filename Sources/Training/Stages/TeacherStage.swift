@@ -27,6 +27,7 @@ package final class TeacherStage: TrainingStage {
         (microbatches, batch) = (configuration.microbatches, configuration.batch)
         checkpointInterval = configuration.checkpointEverySteps
         var optimizer = AdamWConfiguration()
+        optimizer.matrices = configuration.optimizer
         optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
         networks = [
@@ -36,7 +37,7 @@ package final class TeacherStage: TrainingStage {
                     NetworkWeights(denoiser.layout, precision: precision, seed: seed), optimizer, keepsAverage: true,
                     owner: owner),
                 learningRate: configuration.learningRateSchedule,
-                averageKeep: Float(configuration.emaDecay), metricNames: ["loss"])
+                averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp, metricNames: ["loss"])
         ]
     }
 

@@ -1,6 +1,7 @@
 package import DMDCoordination
 package import DMDDiffusion
 package import DMDTensors
+import Glibc
 
 /// A network that a stage trains: its weights and optimiser, its learning rate, and what its updates measure.
 package struct TrainedNetwork {
@@ -13,6 +14,10 @@ package struct TrainedNetwork {
     package let decayPace: NetworkOptimizer?
     /// The share of the moving average kept at an update.
     package let averageKeep: Float
+    /// True if less is kept while the updates are few: see ``nextAverageKeep``.
+    let rampsAverage: Bool
+    /// A set of its weights that the stage has chosen to keep. Checkpoints have it.
+    let best: OwnedValues?
     /// Another network that moves a share of the way to this one after each update.
     let follower: (weights: NetworkWeights, share: Float)?
     /// The names of the metrics that each microbatch measures, in the order of their sums.
@@ -20,18 +25,25 @@ package struct TrainedNetwork {
 
     package init(
         name: String, optimizer: NetworkOptimizer, learningRate: LearningRateSchedule,
-        decayPace: NetworkOptimizer? = nil, averageKeep: Float,
+        decayPace: NetworkOptimizer? = nil, averageKeep: Float, rampsAverage: Bool = false, best: OwnedValues? = nil,
         follower: (weights: NetworkWeights, share: Float)? = nil, metricNames: [String]
     ) {
         self.follower = follower
         (self.name, self.optimizer, self.metricNames) = (name, optimizer, metricNames)
         (self.learningRate, self.decayPace) = (learningRate, decayPace)
-        self.averageKeep = averageKeep
+        (self.averageKeep, self.rampsAverage, self.best) = (averageKeep, rampsAverage, best)
     }
 
     /// The learning rate of the next update.
     var nextLearningRate: Float {
         learningRate.rate(update: optimizer.updateCount, decayUpdate: (decayPace ?? optimizer).updateCount)
+    }
+
+    /// The share of the moving average that the next update keeps.
+    ///
+    /// Formula of the ramp at update t: (1 - 1/t)^18, the power function whose width is 5% of the updates (Karras et al. 2024).
+    var nextAverageKeep: Float {
+        rampsAverage ? min(averageKeep, Float(pow(1 - 1 / Double(optimizer.updateCount + 1), 18))) : averageKeep
     }
 
     /// The values of a microbatch's metrics in the order of their names.
@@ -60,7 +72,7 @@ package protocol TrainingStage: AnyObject {
     var checkpointInterval: Int { get }
     /// What it trains.
     var networks: [TrainedNetwork] { get }
-    /// What it learns from. Step `n` takes the samples from `n * batch` on.
+    /// What it learns from.
     var images: TrainingImages { get }
 
     /// The networks, by index, that a step of this kind updates, in order. A gradient must not read a network that the step
@@ -74,6 +86,17 @@ package protocol TrainingStage: AnyObject {
     func accumulate(
         network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float]
+
+    /// Numbers by name that outlive a step. Checkpoints have them. They must be the same on all ranks, so `accumulate` never
+    /// changes them. By default there are none.
+    var state: [String: Double] { get set }
+
+    /// Tells the stage the means of a network's metrics over the whole batch. It may change its ``state``, which only later steps
+    /// may read.
+    func didUpdate(network: Int, metrics: [String: Double])
+
+    /// True if step `n` reads the samples from `n * batch` on, which can then be read ahead. This is the default.
+    var readsEachBatch: Bool { get }
 
     /// Tells the stage that a step is over, so that it can free what it kept for the step.
     func endStep()
@@ -100,6 +123,7 @@ extension TrainingStage {
 
     /// Begins to read the images of some microbatches of the next step.
     func readAhead(step: Int, microbatches: some Sequence<Int>) {
+        guard readsEachBatch else { return }
         images.readAhead(
             microbatches.map { microbatch in
                 let first = step * batch + microbatch * microbatchSize
@@ -125,6 +149,15 @@ extension TrainingStage {
         case .studentUpdates(let count, _, _, _): networks[0].optimizer.updateCount >= count
         }
     }
+
+    package var state: [String: Double] {
+        get { [:] }
+        set {}
+    }
+
+    package func didUpdate(network: Int, metrics: [String: Double]) {}
+
+    package var readsEachBatch: Bool { true }
 
     package func endStep() {}
 

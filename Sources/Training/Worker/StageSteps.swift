@@ -18,6 +18,8 @@ package final class StageSteps {
     package let reduction: GradientReduction
     private var agenda: Agenda { reduction.agenda }
     private let overlaps: Bool
+    /// What all learning rates are multiplied by.
+    package var rateFactor: Float = 1
     /// The metrics of each update of this step that is complete.
     private var completed: [Metrics] = []
 
@@ -80,11 +82,12 @@ package final class StageSteps {
                 try stage.accumulate(network: index, step: step, kind: kind, microbatch: microbatch, gradient: gradient)
             )
         } then: { sum in
-            let rate = network.nextLearningRate
+            let rate = network.nextLearningRate * self.rateFactor
             let norm = optimizer.update(
                 gradient: sum.gradient, sumOfSquares: sum.sumOfSquares, scale: scale, learningRate: rate,
-                averageKeep: network.averageKeep)
+                averageKeep: network.nextAverageKeep)
             metrics = zip(network.metricNames, sum.metrics).map { ($0, Double($1 * scale)) }
+            self.stage.didUpdate(network: index, metrics: Dictionary(uniqueKeysWithValues: metrics))
             metrics.append(("gradient_norm.\(network.name)", Double(norm)))
             metrics.append(("learning_rate.\(network.name)", Double(rate)))
         }

@@ -57,7 +57,6 @@ package final class Worker {
     }
 
     private var seed: UInt64 { configuration.run.seed }
-    private var owner: Owner? { configuration.owner(rank: communicator.rank, of: communicator.size) }
     private var sharedWork: SharedWork {
         SharedWork(configuration: configuration, communicator: communicator, logger: logger)
     }
@@ -89,12 +88,13 @@ package final class Worker {
         guard plan.names != [RunStage.prepare.rawValue] else { return .finished }
         let images = TrainingImages(examples, seed: seed)
         let precision = try agreedPrecision()
+        let factory = StageFactory(configuration, precision: precision, rank: communicator.rank, of: communicator.size)
 
-        guard let teacher = try trainTeacher(images, precision) else { return .stopped }
+        guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
 
         var judge: Judge?
         if plan.contains(.classifier) {
-            judge = try trainJudge(images)
+            judge = try trainJudge(images, factory)
             guard judge != nil else { return .stopped }
         }
 
@@ -102,17 +102,30 @@ package final class Worker {
         let practised = try configuration.openPrompts() ?? examples
         let pairs =
             plan.contains(.pairs) ? try preparePairs(teacher.distilled, TrainingImages(practised, seed: seed)) : nil
+        let bindings =
+            plan.contains(.imitate) || plan.contains(.distil) ? ["teacher.sha256": sha256(of: teacher.distilled)] : [:]
+        var start: NetworkWeights?
+        if plan.contains(.imitate) {
+            let levels = ["distil.studentSigmas": configuration.distil.studentSigmas.yaml]
+            start = try complete(
+                factory.imitation(of: teacher.trained, practised), bindings: bindings.merging(levels) { $1 })
+            guard start != nil else { return .stopped }
+        }
         guard plan.contains(.distil) else { return .finished }
 
-        let distilSeed = configuration.distil.seed == 0 ? seed : configuration.distil.seed
-        let distillation = DistillationStage(
-            configuration.distil, denoiser: denoiser, trained: teacher.trained, teacher: teacher.distilled,
-            precision: precision, classes: configuration.network.classes,
-            images: TrainingImages(practised, seed: distilSeed),
-            regression: pairs.map { .init(pairs: $0, distance: imageDistance(judge)) },
-            evaluated: configuration.evaluate.student, seed: distilSeed, owner: owner)
-        let student = try complete(distillation, bindings: ["teacher.sha256": sha256(of: teacher.distilled)]) {
-            judge.map { InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork) }
+        let distillation = try factory.distillation(
+            of: teacher.trained, from: start.take(), practised,
+            regression: pairs.map { .init(pairs: $0, distance: imageDistance(judge)) })
+        let student = try complete(distillation, bindings: bindings) {
+            var watch = Watch(
+                measurement: judge.map {
+                    InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork)
+                })
+            if configuration.distil.keepsBest, let observables = distillation.observables {
+                let heldOut = TrainingImages(try kind.heldOut(beside: examples) ?? examples, seed: seed)
+                watch.best = try BestStudent(of: distillation, observables, heldOut: heldOut, ranks: sharedWork)
+            }
+            return watch
         }
         guard let student else { return .stopped }
 
@@ -131,17 +144,14 @@ package final class Worker {
     /// Returns the trained weights, and the teacher that is distilled: these weights or a closed form. Nil if the run was
     /// stopped on the way.
     private func trainTeacher(
-        _ images: TrainingImages, _ precision: PrecisionConfiguration
+        _ images: TrainingImages, _ precision: PrecisionConfiguration, _ factory: StageFactory
     ) throws -> (trained: NetworkWeights, distilled: FrozenTeacher)? {
         var trained: NetworkWeights
         if configuration.teacher.isGiven {
             trained = try givenTeacher(denoiser, precision: precision)
             try tryTeacher(FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained), images)
         } else {
-            let stage = TeacherStage(
-                configuration.teacher, denoiser: denoiser, precision: precision.teacher, images: images, seed: seed,
-                owner: owner)
-            guard let average = try complete(stage) else { return nil }
+            guard let average = try complete(factory.teacher(images.source)) else { return nil }
             trained = average
         }
         trained = try sharedOnMachine(trained)
@@ -149,14 +159,9 @@ package final class Worker {
     }
 
     /// Trains the classifier that judges images. Nil if the run was stopped on the way.
-    private func trainJudge(_ images: TrainingImages) throws -> Judge? {
-        let network = configuration.network
+    private func trainJudge(_ images: TrainingImages, _ factory: StageFactory) throws -> Judge? {
         let (training, heldOut) = images.splitForClassifier(seed: seed)
-        let stage = ClassifierStage(
-            configuration.classifier,
-            classifier: ImageClassifier(
-                resolution: network.resolution, imageChannels: network.imageChannels, classes: network.classes),
-            images: training, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
+        let stage = factory.classifier(training)
         return try complete(stage).map { try Judge(stage.classifier, $0, heldOut: heldOut, configuration) }
     }
 
@@ -188,23 +193,27 @@ package final class Worker {
         var lacking: [Float] = [NetworkDevice.hasBFloat16 ? 0 : 1]
         try lacking.withUnsafeMutableBufferPointer { try communicator.allReduceSum($0) }
         if lacking[0] == 0 { return configuration.precision }
-        if communicator.rank == 0 {
-            logger.warning(
-                "\(Int(lacking[0])) of \(communicator.size) ranks have no AVX512-BF16, so all compute in float32, not bfloat16"
-            )
-        }
+        try lead?.notice(
+            "\(Int(lacking[0])) of \(communicator.size) ranks have no AVX512-BF16, so all compute in float32, not bfloat16"
+        )
         return PrecisionConfiguration()
+    }
+
+    /// What looks at a stage's result while it trains.
+    private struct Watch {
+        var measurement: InLoopMeasurement?
+        var best: BestStudent?
     }
 
     /// Brings a stage to its end, from its newest checkpoint, and returns its result. Nil if the run was stopped on the
     /// way.
     ///
     /// `bindings` are hashes of the stage's inputs. Checkpoints contain them, and one with other hashes does not fit.
-    /// `measuring` is called once the stage has the state that it goes on from.
+    /// `watching` is called once the stage has the state that it goes on from.
     private func complete(
-        _ stage: some TrainingStage, bindings: [String: String] = [:], measuring: () -> InLoopMeasurement? = { nil }
+        _ stage: some TrainingStage, bindings: [String: String] = [:], watching: () throws -> Watch = { Watch() }
     ) throws -> NetworkWeights? {
-        let state = StageState(networks: stage.networks)
+        let state = StageState(stage)
         let nodes = try nodePlace(of: stage, state)
         let start = try restore(stage, state, nodes, bindings: bindings)
         let link = CommunicatorLink(communicator, Machines(names: try fromAllRanks(nodeName)))
@@ -212,7 +221,7 @@ package final class Worker {
         if !start.isComplete || !stage.isFinished(at: start.step, stopAfter: configuration.run.stopAfter) {
             try lead?.beginStage(declaration(of: stage, startStep: start.step))
             if start.step == 0 { try drawSamples(of: stage, steps, step: 0) }
-            guard try train(stage, steps, state, nodes, bindings: bindings, from: start.step, measuring()) else {
+            guard try train(stage, steps, state, nodes, bindings: bindings, from: start.step, watching()) else {
                 return nil
             }
         }
@@ -242,7 +251,7 @@ package final class Worker {
     /// Runs the granted windows until the stage, or the run, ends. True if the stage is complete.
     private func train(
         _ stage: some TrainingStage, _ steps: StageSteps, _ state: StageState, _ nodes: NodePlace?,
-        bindings: [String: String], from start: Int, _ measurement: InLoopMeasurement?
+        bindings: [String: String], from start: Int, _ watch: Watch
     ) throws -> Bool {
         let saver = makeSaver(stage)
         let shared = SharedPlace(state, store: folder.checkpoints(of: stage.name), communicator)
@@ -254,7 +263,7 @@ package final class Worker {
                     images: images))
         }
         func measuredMetadata(isLast: Bool) throws -> [String: String] {
-            let figures = try measurement?.figures(steps, isLast: isLast) { report(.evaluating) } ?? []
+            let figures = try watch.measurement?.figures(steps, isLast: isLast) { report(.evaluating) } ?? []
             if !figures.isEmpty { report(.saving, figures) }
             return metadata(state, bindings: bindings, figures: figures, isComplete: isLast)
         }
@@ -262,12 +271,19 @@ package final class Worker {
             let window = try nextWindow(stage.name, from: step)
             try saver.advance(at: step)
             let kinds = window.kinds
+            steps.rateFactor = Float(window.rateFactor ?? 1)
             for (index, kind) in kinds.enumerated() {
                 let metrics = try steps.take(step, kind, next: kinds.dropFirst(index + 1).first)
                 step += 1
                 report(.training, metrics, images: stage.batch)
                 try saver.notice()
                 let ends = window.finishesStage && step == window.endStep
+                if let (distance, notice) = try watch.best?.compare(
+                    steps, isLast: ends, report: { report(.evaluating) })
+                {
+                    report(.training, [(BestStudent.metric, distance)])
+                    if let notice { try lead?.notice(notice) }
+                }
                 if window.checkpointAfter.contains(step) && !ends {
                     try saver.begin(step: step, metadata: measuredMetadata(isLast: false), in: shared)
                     try drawSamples(of: stage, steps, step: step)

@@ -3,6 +3,7 @@ import DMDCoordination
 import DMDDiffusion
 import DMDKernels
 import DMDModels
+package import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

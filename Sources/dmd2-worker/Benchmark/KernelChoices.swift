@@ -3,6 +3,7 @@ import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 package import DMDKernels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDKernels
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

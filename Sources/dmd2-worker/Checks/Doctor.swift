@@ -2,6 +2,7 @@ import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

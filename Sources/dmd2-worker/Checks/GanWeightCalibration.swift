@@ -89,22 +89,17 @@ package struct GanWeightCalibration {
         let settings = configuration.distil
         guard settings.criticGanWeight > 0 else { throw CalibrationImpossible.untrainedHead }
         guard settings.matchingWeight > 0 else { throw CalibrationImpossible.noMatching }
-        let seed = settings.seed == 0 ? configuration.run.seed : settings.seed
-        let images = TrainingImages(try configuration.openPreparedData(), seed: seed)
+        let examples = try configuration.openPreparedData()
         let denoiser = Denoiser(configuration.network)
         let teacher = try StoredTeacher(configuration, denoiser: denoiser)
 
         let steps = schedule.step(ofStudentUpdate: measured.upperBound - 1) + 1
         var rounds: [Round] = []
-        var weight = settings.usesGAN ? settings.ganWeight : Self.firstWeight
+        var weight = settings.ganWeight.number.flatMap { $0 > 0 ? $0 : nil } ?? Self.firstWeight
         while true {
-            var tried = settings
-            tried.ganWeight = weight
-            let stage = DistillationStage(
-                tried, denoiser: denoiser, trained: teacher.weights,
-                teacher: FrozenTeacher(settings, denoiser: denoiser, trained: teacher.weights),
-                precision: configuration.precision.onThisProcessor, classes: configuration.network.classes,
-                images: images, seed: seed, owner: configuration.owner(rank: 0, of: 1))
+            var tried = configuration
+            tried.distil.ganWeight = .fixed(weight)
+            let stage = try StageFactory(tried).distillation(of: teacher.weights, examples)
             let number = rounds.count + 1
             let round = try measure(stage, weight: weight, steps: steps) { step in
                 report(
@@ -145,7 +140,7 @@ package struct GanWeightCalibration {
 
     private func result(_ rounds: [Round], steps: Int, _ teacher: StoredTeacher) -> Result {
         let best = rounds.min { distance($0) < distance($1) } ?? rounds[0]
-        let configured = configuration.distil.ganWeight
+        let configured = configuration.distil.ganWeight.number ?? 0
         return Result(
             fraction: fraction, gan_weight: best.gan_weight, gradient_ratio: best.gradient_ratio,
             reached: isReached(by: best), configured_gan_weight: configured,

@@ -2,6 +2,7 @@ import DMDCoordination
 import DMDDevices
 import DMDFiles
 import DMDKernels
+package import DMDRecipe
 import DMDRuns
 package import DMDTraining
 import Foundation

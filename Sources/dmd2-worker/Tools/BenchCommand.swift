@@ -4,6 +4,7 @@ import DMDDiffusion
 import DMDFiles
 import DMDKernels
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCoordination
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation
@@ -14,15 +15,7 @@ struct CheckCommand: ParsableCommand {
     @Flag(help: "Continue the run in the run folder, even if these options would begin it again.")
     var goOn = false
 
-    func run() throws {
-        let answer: RunCheck.Answer
-        do {
-            answer = .sound(try check())
-        } catch {
-            answer = .refused(status: ExitStatus(for: error) ?? .unexpectedFailure, reason: "\(error)")
-        }
-        print(String(decoding: try JSONEncoder().encode(answer), as: UTF8.self))
-    }
+    func run() throws { try WorkerAnswer.print(check) }
 
     private func check() throws -> RunCheck {
         let given = try (options.configuration() as RunConfiguration).bindingTeacherFile()
@@ -47,5 +40,18 @@ struct CheckCommand: ParsableCommand {
             workerSettings: ["run.defaults=\(configuration.run.defaults)"]
                 + (teacher.isGiven ? ["teacher.weightsSHA256=\(teacher.weightsSHA256)"] : []) + lengths.overrides,
             notices: lengths.notices, outgrownTeacherSteps: lengths.outgrownTeacherSteps)
+    }
+}
+
+extension WorkerAnswer {
+    /// Prints what `compute` returns, or why it has failed.
+    static func print(_ compute: () throws -> Content) throws {
+        let answer: Self
+        do {
+            answer = .sound(try compute())
+        } catch {
+            answer = .refused(status: ExitStatus(for: error) ?? .unexpectedFailure, reason: "\(error)")
+        }
+        Swift.print(String(decoding: try JSONEncoder().encode(answer), as: UTF8.self))
     }
 }

@@ -4,6 +4,7 @@ import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation

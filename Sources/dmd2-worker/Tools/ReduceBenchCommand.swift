@@ -2,6 +2,7 @@ import ArgumentParser
 import DMDCommunication
 import DMDCoordination
 import DMDFiles
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 

@@ -3,6 +3,7 @@ import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation

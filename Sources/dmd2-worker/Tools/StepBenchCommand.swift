@@ -2,6 +2,7 @@ import ArgumentParser
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 

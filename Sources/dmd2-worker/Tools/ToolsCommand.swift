@@ -9,7 +9,8 @@ struct ToolsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmd2",
         subcommands: [
-            CheckCommand.self, DoctorCommand.self, PlanCommand.self, CalibrateCommand.self, SampleCommand.self,
+            CheckCommand.self, ChooseCommand.self, DoctorCommand.self, PlanCommand.self, CalibrateCommand.self,
+            SampleCommand.self,
             ServeCommand.self,
             BenchCommand.self, Checkpoint.self, DataCommand.self, ManualCommand.self,
         ])

@@ -4,18 +4,35 @@ import DMDRuns
 
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "config", abstract: "List the configurations that come with the programs, or print one.",
+        commandName: "config",
+        abstract: "List the configurations that come with the programs, print one, or choose one for your data.",
         discussion: """
             Other commands take these names in place of a file. To change one, write it to a file of yours:
 
               dmd2 config showers > mine.yaml
               dmd2 run mine.yaml
+
+            With --minutes, it prints what dmd2 run would choose for these data:
+
+              dmd2 config events.csv --minutes 10 > mine.yaml
             """)
 
-    @Argument(help: "The name of a configuration. Default: list them all.")
+    @Argument(help: "The name of a configuration, or data. Default: list them all.")
     var name: String?
 
+    @OptionGroup var budget: BudgetOptions
+    @OptionGroup var overrides: ConfigurationOverrides
+
+    func validate() throws {
+        if budget.minutes != nil, name == nil { throw ValidationError("--minutes needs data, such as events.csv") }
+        if budget.minutes == nil, !overrides.assignments.isEmpty { throw ValidationError("--set needs --minutes") }
+    }
+
     func run() throws {
+        if let name, budget.minutes != nil {
+            return print(
+                try ChosenRun(asking: [name] + budget.arguments + overrides.arguments).configuration, terminator: "")
+        }
         let known = Installation.configurations
         guard !known.isEmpty else {
             throw CommandFailure(.inputMissing, "the folder configs is missing beside the programs; install dmd2 again")
@@ -26,7 +43,9 @@ struct ConfigCommand: ParsableCommand {
         }
         guard let chosen = known.first(where: { $0.name == name }) else {
             let cure = nearest(to: name, among: known.map(\.name)).map { "did you mean \($0)?" }
-            throw CommandFailure(.usage, "\(name): no such configuration; \(cure ?? "dmd2 config lists them")")
+            throw CommandFailure(
+                .usage,
+                "\(name): no such configuration; \(cure ?? "dmd2 config lists them; for data, add --minutes 10")")
         }
         print(try chosen.text(), terminator: "")
     }

@@ -7,18 +7,33 @@ struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Start a run, or continue it where it stopped.",
         discussion: """
+            With --minutes, it takes a table, a file of arrays or a folder of pictures, and chooses all settings so that the \
+            run ends after about that time. The same command continues it, and more minutes train the student longer:
+
+              dmd2 run events.csv --minutes 10
+
             Ctrl-C saves a checkpoint and stops the run with exit code 75. A second Ctrl-C kills the run. In \
             another terminal, dmd2 status, events and explain show the run, and dmd2 set, checkpoint and stop change it.
             """)
 
-    @Argument(help: "A configuration file, a name that dmd2 config lists, or the folder of a run to continue.")
+    @Argument(help: "A configuration file, a name that dmd2 config lists, the folder of a run to continue, or data.")
     var config: String
 
+    @OptionGroup var budget: BudgetOptions
     @OptionGroup var options: RunOptions
     @OptionGroup var lastStage: LastStageOption
 
     func run() async throws {
-        throw ExitCode(try await SupervisedRun(path: config, options: options, last: lastStage.until).run())
+        var (path, options) = (config, options)
+        if budget.minutes != nil {
+            let choice = try ChosenRun(
+                asking: [config, "--store"] + budget.arguments + options.overrides.arguments
+                    + (options.fresh ? ["--fresh"] : []))
+            for note in choice.notes { StandardError.write(line: note, from: "dmd2") }
+            path = choice.configuration
+            options.overrides.assignments = choice.overrides + options.overrides.assignments
+        }
+        throw ExitCode(try await SupervisedRun(path: path, options: options, last: lastStage.until).run())
     }
 }
 

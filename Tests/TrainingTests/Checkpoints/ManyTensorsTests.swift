@@ -40,7 +40,7 @@ private final class ManyTensors: TrainingStage {
 
     /// Collective.
     func weightsHash(_ communicator: any Communicator) throws -> String {
-        try StageState(networks: networks).weightsHash(StageSteps(self, .stable, communicator))
+        try StageState(self).weightsHash(StageSteps(self, .stable, communicator))
     }
 
     func updates(of kind: StepKind) -> [Int] { [] }
@@ -68,7 +68,7 @@ struct ManyTensorsTests {
             let link = try CoordinatorLink(connectingTo: address, as: identity) { _ in }
             let owner = Owner(rank: communicator.rank, of: 2)
             let first = ManyTensors(Self.tensorCount, seed: 1, owner: owner)
-            let saved = StageState(networks: first.networks)
+            let saved = StageState(first)
             let saver = CheckpointSaver(stage: "teacher", communicator: communicator, control: link) {
                 _, _ in
             }
@@ -77,7 +77,7 @@ struct ManyTensorsTests {
                 retry: SaveRetry(seconds: 0, attempts: 1))
 
             let stage = ManyTensors(Self.tensorCount, seed: 2, owner: owner)
-            let loaded = StageState(networks: stage.networks)
+            let loaded = StageState(stage)
             #expect(try stage.weightsHash(communicator) != first.weightsHash(communicator))
             let worker = Worker(
                 configuration, communicator: communicator, control: link, printsWeightsHash: false,

@@ -1,5 +1,6 @@
 import DMDCommunication
 import DMDCoordination
+import DMDRecipe
 import DMDTraining
 import DMDTrainingTestSupport
 import Foundation

@@ -2,6 +2,7 @@ import DMDCommunication
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

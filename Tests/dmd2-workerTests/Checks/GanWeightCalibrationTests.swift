@@ -12,7 +12,7 @@ struct GanWeightCalibrationTests {
     /// A run of one rank whose last eight student updates, of nine, are what the verdict of its health is a mean over.
     private static func configuration(_ run: TemporaryRun, weight: Double) -> RunConfiguration {
         TinyRun(folder: run.folder) {
-            ($0.distil.studentUpdates, $0.distil.warmupUpdates, $0.distil.ganWeight) = (9, 1, weight)
+            ($0.distil.studentUpdates, $0.distil.warmupUpdates, $0.distil.ganWeight) = (9, 1, .fixed(weight))
             $0.launch.ranks = 1
             // Longer than any stage: no evaluation follows.
             $0.run.stopAfter = 100

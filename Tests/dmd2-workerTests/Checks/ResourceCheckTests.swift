@@ -1,5 +1,6 @@
 import DMDDiffusion
 import DMDFiles
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

@@ -44,7 +44,7 @@ extension ArrayKind {
         }
         let made = (teacher: try decoded(drawn.teacher), student: try decoded(drawn.student))
 
-        let observables = try self.observables(of: source)
+        let observables = try judgedObservables(of: source)
         let firstCondition = fields(of: transform).conditions.columns.first
         let units = {
             let values = heldOut.map(observables.values)
@@ -180,7 +180,7 @@ extension ArrayKind {
         return searches.dropLast().map { Copies($0, heldOut: searches[sets.count]) }
     }
 
-    private func observables(of arrays: any ExampleSource) throws -> ArrayObservables {
+    private func judgedObservables(of arrays: any ExampleSource) throws -> ArrayObservables {
         ArrayObservables(
             try configuration.data.openCalorimeter(),
             fields: try (arrays as? ArrayExamples)?.arrays.valueFields ?? fields(of: savedTransform()).values,
@@ -195,7 +195,7 @@ extension ArrayKind {
 
     /// Says which figures the evaluation leaves out, because there are too few examples.
     func noteOnFigures(of arrays: any ExampleSource) throws -> String? {
-        noteOnFigures(try observables(of: arrays), count: arrays.count)
+        noteOnFigures(try judgedObservables(of: arrays), count: arrays.count)
     }
 
     private func noteOnFigures(_ observables: ArrayObservables, count: Int) -> String? {

@@ -1,5 +1,6 @@
 import DMDCoordination
 package import DMDDatasets
+package import DMDDiffusion
 import DMDFiles
 import DMDModels
 package import DMDRuns
@@ -31,6 +32,7 @@ package struct ArrayKind: DataKind {
         ownKey("data.conditions") { !$0.conditions.isEmpty },
         ownKey("data.examples") { $0.examples == .files },
         ownKey("data.transform") { $0.transform != .auto && $0.transform != .linear },
+        ownKey("data.whitening") { $0.whitening > 0 },
         ownKey("data.calorimeter") { !$0.calorimeter.isEmpty },
     ]
 
@@ -38,6 +40,10 @@ package struct ArrayKind: DataKind {
         ConfigurationRelation("data.transform", ["data.calorimeter"]) {
             $0.data.transform.dividesEnergy && $0.data.calorimeter.isEmpty
                 ? "\($0.data.transform.rawValue) needs the detector's layers in data.calorimeter" : nil
+        },
+        ConfigurationRelation("data.whitening", ["data.transform"]) {
+            $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || Self($0).keepsEarlierWays)
+                ? "does not go with data.transform \($0.data.transform.rawValue) here; use auto, or leave it out" : nil
         },
         ConfigurationRelation("data.calorimeter", ["data.source", "data.conditions"]) {
             $0.data.calorimeter.isEmpty || $0.data.source == .showers || !$0.data.conditions.isEmpty
@@ -50,7 +56,7 @@ package struct ArrayKind: DataKind {
         },
         ConfigurationRelation("data.periodicAxis", ["data.source", "network.type"]) {
             $0.network.periodicAxis > 0 && $0.network.arraySizes.isEmpty
-                ? "is for arrays that a U-Net or a transformer reads; set network.type to adm, ddpmpp or dit, or leave it out"
+                ? "is for arrays that a U-Net or a transformer reads; set network.type to grid, adm, ddpmpp or dit, or leave it out"
                 : nil
         },
     ]
@@ -146,6 +152,16 @@ package struct ArrayKind: DataKind {
     var keepsEarlierWays: Bool { configuration.run.defaults <= 4 && configuration.data.transform != .auto }
 
     package let isPrepared = true
+
+    package func observables(of examples: any ExampleSource) -> any ExampleObservables {
+        ShapeObservables(
+            configuration.network, decoding: (examples as? PreparedArrays)?.transform.decoding(sigmaData: sigmaData))
+    }
+
+    package func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)? {
+        let all = try preparedExamples()
+        return all.only(split(count: all.count).heldOut)
+    }
 
     /// One example in five is held out: no network learns it, and the evaluation compares with it. All runs have the same
     /// split, because the teacher may come from another run.

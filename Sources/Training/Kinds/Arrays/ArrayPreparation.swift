@@ -49,6 +49,15 @@ extension ArrayKind {
         return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) { prepared.only(training()) }
     }
 
+    package func sample(of examples: any ExampleSource, count: Int) throws -> [[Float]] {
+        guard let arrays = (examples as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(examples)") }
+        let indices = Array(Self.slices(of: arrays, mostNumbers: count * arrays.valueFields.width))
+        let transform = try newTransform(for: arrays).0
+        return zip(indices, try arrays.rows(indices)).map {
+            transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)
+        }
+    }
+
     /// Neighbouring examples as the networks learn them. A transform that this version has learnt from them must give them back.
     func encoded(_ rows: [ArrayData.Row], first: Int, of arrays: ArrayData, by transform: ArrayTransform) throws
         -> [[Float]]
@@ -125,7 +134,7 @@ extension ArrayKind {
             do {
                 let learnt = try ArrayTransform(
                     kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
-                    isEarlier: isEarlier
+                    whitening: configuration.data.whitening, isEarlier: isEarlier
                 ) { needsValues, visit in
                     try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { visit($1) }
                 }

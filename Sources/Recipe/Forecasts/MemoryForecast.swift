@@ -1,6 +1,6 @@
 import DMDCommunication
 package import DMDCoordination
-import DMDDatasets
+package import DMDDatasets
 import DMDDiffusion
 import DMDModels
 import DMDRuns
@@ -121,10 +121,12 @@ package struct MemoryShortage: ErrorWithExitStatus, Sendable, Equatable, CustomS
 extension RunConfiguration {
     /// The bytes that a rank keeps in memory of `examples`, which the run's kind of data has opened. Prepared data stay
     /// in their files.
-    func loadedDataBytes(of examples: any ExampleSource) -> Int { kind.isPrepared ? 0 : examples.memoryByteCount }
+    package func loadedDataBytes(of examples: any ExampleSource) -> Int {
+        kind.isPrepared ? 0 : examples.memoryByteCount
+    }
 
     /// The bytes that a rank of this configuration's launch will need on this processor.
-    func rankBytes(ranksPerNode: Int = .max, dataBytes: Int) -> Int {
+    package func rankBytes(ranksPerNode: Int = .max, dataBytes: Int) -> Int {
         let configuration = onThisProcessor
         return MemoryForecast(
             configuration, StepWork(configuration), ranks: launch.ranks, ranksPerNode: ranksPerNode,

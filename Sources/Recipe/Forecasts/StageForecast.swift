@@ -26,6 +26,8 @@ extension RunTimes {
                 Double(configuration.classifier.steps) * (classifierStep(ranks: ranks).seconds + Self.updateSeconds)
             case .pairs:
                 drawing(images: distil.pairs, ranks: ranks, [.teacherCall: configuration.pairSampler.networkCalls])
+            case .imitate:
+                Double(configuration.imitate.steps) * (imitationStep(ranks: ranks).seconds + Self.updateSeconds)
             case .distil:
                 distillation(studentUpdates: distil.studentUpdates, criticUpdates: distil.steps, ranks: ranks).seconds
                     + Double(distil.studentUpdates + distil.steps) * Self.updateSeconds + measurements(ranks: ranks)

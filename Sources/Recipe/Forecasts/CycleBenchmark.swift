@@ -1,11 +1,11 @@
 package import DMDCommunication
 import DMDCoordination
 import DMDDatasets
-import DMDDiffusion
+package import DMDDiffusion
 package import DMDKernels
 import DMDModels
 import DMDRuns
-import DMDTensors
+package import DMDTensors
 package import DMDTraining
 
 /// Times training cycles (ratio critic updates and one student update) on random images, in one process or between the
@@ -125,17 +125,13 @@ package struct CycleBenchmark {
 
     /// The distillation of a random network, or of the teacher's folder, on a batch of random images. A dry run needs no files.
     func makeStage() throws -> DistillationStage {
-        try makeStage(teacherWeights(Denoiser(configuration.network)), configuration.precision.onThisProcessor)
+        let factory = StageFactory(configuration, rank: communicator.rank, of: communicator.size)
+        return try makeStage(teacherWeights(factory.denoiser), factory)
     }
 
-    /// The same with these weights of the teacher's network. If the run has pairs, these are random too. `link` says
-    /// for which rank it is, if not for that of the communicator.
-    func makeStage(
-        _ trained: NetworkWeights, _ precision: PrecisionConfiguration, link: (any Link)? = nil
-    ) throws -> DistillationStage {
-        let link = link ?? CommunicatorLink(communicator)
+    /// The same with these weights of the teacher's network. If the run has pairs, these are random too.
+    package func makeStage(_ trained: NetworkWeights, _ factory: StageFactory) throws -> DistillationStage {
         let (settings, seed) = (configuration.distil, configuration.run.seed)
-        let denoiser = Denoiser(configuration.network)
         let images = images
         var regression: DistillationStage.Regression?
         if settings.regressionWeight > 0 {
@@ -147,15 +143,11 @@ package struct CycleBenchmark {
             // A distance between features also calls the classifier, which is small.
             regression = .init(pairs: pairs, distance: meanSquaredDistance)
         }
-        return DistillationStage(
-            settings, denoiser: denoiser, trained: trained,
-            teacher: FrozenTeacher(settings, denoiser: denoiser, trained: trained),
-            precision: precision, classes: configuration.network.classes, images: images, regression: regression,
-            seed: seed, owner: configuration.owner(rank: link.rank, of: link.machines.rankCount))
+        return try factory.distillation(of: trained, images.source, regression: regression)
     }
 
     /// The weights of the teacher's network: those of its folder, or random ones. A dry run reads no files.
-    func teacherWeights(_ denoiser: Denoiser) throws -> NetworkWeights {
+    package func teacherWeights(_ denoiser: Denoiser) throws -> NetworkWeights {
         let precision = configuration.precision.onThisProcessor.teacher
         if KernelCall.areTraced { return configuration.dryTeacher(denoiser) }
         if configuration.teacher.model != nil { return try StoredTeacher(configuration, denoiser: denoiser).weights }
@@ -172,6 +164,7 @@ package struct CycleBenchmark {
         let texts = denoiser.backbone.exampleCondition(count: count).texts.compactMap(\.self)
         let images = LabelledImages(
             pixels: pixels.elements, labels: (0..<count).map { $0 % network.classes },
+            numbers: (0..<count).map { _ in [Float](repeating: 0, count: network.numberCount) },
             encodedCaptions: texts.first.map { text in
                 EncodedCaptions(
                     states: texts.map { $0.states.tokens + $0.states.pooled },
@@ -180,5 +173,22 @@ package struct CycleBenchmark {
             }, height: network.resolution, width: network.resolution, channels: network.imageChannels,
             classCount: network.classes)
         return TrainingImages(images, seed: configuration.run.seed)
+    }
+}
+
+extension Communicator {
+    /// Gathers the numbers of all ranks on rank 0, in rank order. Other ranks get an empty array. Collective.
+    package func gather(values: [Double]) throws(CommunicationError) -> [[Double]] {
+        try gather(words: values.map(\.bitPattern)).map { $0.map(Double.init(bitPattern:)) }
+    }
+
+    /// Gathers the words of all ranks on rank 0, in rank order. Other ranks get an empty array. Collective.
+    package func gather(words: [UInt64]) throws(CommunicationError) -> [[UInt64]] {
+        let bytes = words.flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) } }
+        return try gather(bytes).map { bytes in
+            stride(from: 0, to: bytes.count, by: 8).map { start in
+                (0..<8).reduce(0) { $0 | UInt64(bytes[start + $1]) << (8 * UInt64($1)) }
+            }
+        }
     }
 }

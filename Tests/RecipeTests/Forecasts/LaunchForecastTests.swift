@@ -9,7 +9,7 @@ import DMDTrainingTestSupport
 import Foundation
 import Testing
 
-@testable import dmd2_worker
+@testable import DMDRecipe
 
 /// A distillation that trains one more network, at every step.
 private final class WiderStage: TrainingStage {

@@ -1,10 +1,10 @@
 import DMDDiffusion
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining
 import Testing
-import dmd2_worker
 
 /// Bytes counted by hand. `StepWorkTests` counts those of a step.
 struct MemoryForecastTests {

@@ -1,11 +1,11 @@
 import DMDDevices
 import DMDDiffusion
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining
 import Testing
-import dmd2_worker
 
 @Suite(
     "Memory of a device",

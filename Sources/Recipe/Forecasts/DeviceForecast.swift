@@ -40,9 +40,7 @@ package struct DeviceForecast: Encodable, Sendable {
         if !configuration.teacher.isGiven {
             stages.append(
                 try Self.measure([.criticOnly], configuration) {
-                    TeacherStage(
-                        configuration.teacher, denoiser: Denoiser(configuration.network),
-                        precision: configuration.precision.teacher, images: training.images, seed: 0)
+                    StageFactory(configuration, precision: configuration.precision).teacher(training.images.source)
                 })
         }
         stages.append(try Self.measure([.criticAndStudent, .criticOnly], configuration) { try training.makeStage() })

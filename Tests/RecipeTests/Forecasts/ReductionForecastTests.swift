@@ -1,9 +1,9 @@
 import DMDCommunication
 import DMDCoordination
+import DMDRecipe
 import DMDTensors
 import DMDTraining
 import Testing
-import dmd2_worker
 
 /// Times worked out by hand: a link of 1 GB/s with 10 us, memory of 12 GB/s, a vector of 3 million floats (12 MB).
 struct ReductionForecastTests {

@@ -97,8 +97,9 @@ package struct ScaleBenchmark {
 
     private func record(_ link: SimulatedLink) throws -> Record {
         let (training, ratio) = (CycleBenchmark(configuration, cycles: cycles), configuration.distil.ratio.typical)
-        let stage = try training.makeStage(
-            training.teacherWeights(Denoiser(configuration.network)), configuration.precision, link: link)
+        let factory = StageFactory(
+            configuration, precision: configuration.precision, rank: link.rank, of: link.machines.rankCount)
+        let stage = try training.makeStage(training.teacherWeights(factory.denoiser), factory)
         let steps = StageSteps(stage, configuration.launch.reduction, link: link)
         func kind(_ step: Int) -> StepKind { step.isMultiple(of: ratio) ? .criticAndStudent : .criticOnly }
         // The first step also packs the teacher and fills the pool.

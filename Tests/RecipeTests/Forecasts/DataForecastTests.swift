@@ -1,11 +1,11 @@
 import DMDFiles
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
-import dmd2_worker
 
 struct DataForecastTests {
     @Test("Pictures take time to prepare, and built-in images do not")

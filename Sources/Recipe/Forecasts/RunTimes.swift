@@ -76,6 +76,15 @@ struct RunTimes {
         steps(of: .classifier, [.single: 1], microbatches: configuration.classifier.microbatches, ranks: ranks)
     }
 
+    /// An update of the student while it imitates the teacher, with its share of the teacher's samples.
+    func imitationStep(ranks: Int) -> Step {
+        let microbatches = configuration.distil.microbatches
+        var step = steps(of: .imitate, [.single: 1], microbatches: microbatches, ranks: ranks)
+        let calls = Double(configuration.imitationSampler.networkCalls) / Double(configuration.imitate.reuse)
+        step.passes += crowding(ranks) * own(microbatches, ranks) * calls * seconds[.studentCall, default: 0]
+        return step
+    }
+
     /// Some updates of the distillation.
     func distillation(studentUpdates: Int, criticUpdates: Int, ranks: Int) -> Step {
         let settings = configuration.distil

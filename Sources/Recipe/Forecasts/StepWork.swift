@@ -57,6 +57,7 @@ package struct StepWork: Sendable {
                 bytes.distillation = StoragePool.allocatedByteCount - weightBytes
                 for work in passes.all { work.trained?.update { _ in } }
                 try count(.teacher)
+                try count(.imitate)
                 bytes.all = StoragePool.allocatedByteCount - weightBytes
                 // The classifier is small.
                 try count(.classifier)

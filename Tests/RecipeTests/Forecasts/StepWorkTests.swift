@@ -3,11 +3,11 @@ import DMDCoordination
 import DMDDiffusion
 import DMDKernels
 import DMDModels
+import DMDRecipe
 import DMDTensors
 import DMDTraining
 import DMDTrainingTestSupport
 import Testing
-import dmd2_worker
 
 /// Operations and bytes counted by hand, of one level of 4x4 with 64 channels: one encoder block, four decoder blocks, the
 /// first of them with attention.

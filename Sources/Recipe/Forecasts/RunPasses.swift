@@ -59,6 +59,8 @@ struct RunPasses {
         configuration.distil.batch /= configuration.distil.microbatches
         configuration.teacher.batch /= configuration.teacher.microbatches
         configuration.classifier.batch /= configuration.classifier.microbatches
+        // The first pass makes the teacher's samples, and the others only read them.
+        configuration.imitate.reuse = 2
         configuration.distil.microbatches = 1
         configuration.teacher.microbatches = 1
         configuration.classifier.microbatches = 1
@@ -69,7 +71,8 @@ struct RunPasses {
         let (images, seed) = (training.images, configuration.run.seed)
         let trained = try training.teacherWeights(denoiser)
         frozen = trained
-        let distillation = try training.makeStage(trained, configuration.precision)
+        let factory = StageFactory(configuration, precision: configuration.precision)
+        let distillation = try training.makeStage(trained, factory)
         let student = distillation.networks[0].optimizer.weights
         func noise(_ count: Int) -> Tensor {
             RandomStream(seed: seed, purpose: .evaluationNoise).normal(denoiser.shape(count), step: 0, firstSample: 0)
@@ -93,25 +96,23 @@ struct RunPasses {
         ]
         var stages: [any TrainingStage] = []
         if !configuration.teacher.isGiven {
-            let stage = TeacherStage(
-                configuration.teacher, denoiser: denoiser, precision: configuration.precision.teacher, images: images,
-                seed: seed, owner: configuration.owner(rank: 0, of: 1))
+            let stage = factory.teacher(images.source)
             updates += Self.updates(of: stage, .teacher)
             stages.append(stage)
         }
         if StagePlan(configuration).contains(.classifier) {
-            let network = configuration.network
-            let classifier = ImageClassifier(
-                resolution: network.resolution, imageChannels: network.imageChannels, classes: network.classes)
-            let stage = ClassifierStage(
-                configuration.classifier, classifier: classifier, images: images,
-                movesImages: configuration.data.autoencoder.isEmpty, seed: seed)
+            let stage = factory.classifier(images)
             let weights = stage.networks[0].optimizer.weights
             updates += Self.updates(of: stage, .classifier)
             calls.append(
                 Work(pass: .judgement, stage: .classifier, images: settings.batch, precision: weights.precision) {
-                    _ = classifier.describe(drawn, weights)
+                    _ = stage.classifier.describe(drawn, weights)
                 })
+            stages.append(stage)
+        }
+        if configuration.imitate.steps > 0 {
+            let stage = factory.imitation(of: trained, images.source)
+            updates += Self.updates(of: stage, .imitate)
             stages.append(stage)
         }
         all = updates + calls

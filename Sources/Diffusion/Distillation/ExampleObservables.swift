@@ -1,0 +1,202 @@
+import DMDKernels
+package import DMDTensors
+import Glibc
+
+/// A few numbers that describe an example as people get it, such as its spectrum. Losses compare them with those of real data.
+package protocol ExampleObservables: Sendable {
+    /// The observables of an example in the networks' numbers. All examples have equally many.
+    func observe(_ example: [Float]) -> Observation
+}
+
+/// Numbers that follow from an example, and the way back for a gradient.
+package struct Observation {
+    package let values: [Float]
+    /// The gradient by the example, given that by the values.
+    package let gradient: ([Float]) -> [Float]
+
+    package init(_ values: [Float], gradient: @escaping ([Float]) -> [Float]) {
+        (self.values, self.gradient) = (values, gradient)
+    }
+}
+
+/// The observables of real examples, and the units in which others are compared with them.
+///
+/// A *row* has the observables of an example, standardised and with shortened tails, and then what is known about the example.
+package struct RealObservables: Sendable {
+    private let observables: any ExampleObservables
+    private let classes: Int
+    private var medians: [Float] = [], spreads: [Float] = []
+    /// `[width, width]` and `[width]`.
+    private var decorrelation = Tensor(uninitialized: Shape(0)), offsets = Tensor(uninitialized: Shape(0))
+    /// `[examples, width]`.
+    private(set) var rows = Tensor(uninitialized: Shape(0))
+
+    /// Added to each variance, as a share of 1. It limits how much a relation that holds exactly is magnified.
+    private static let ridge = 2e-3
+
+    /// `classes` is the number of labels that a row tells apart; 0 leaves them out.
+    package init(_ observables: any ExampleObservables, examples: Tensor, _ condition: Condition, classes: Int) {
+        (self.observables, self.classes) = (observables, classes)
+        let all = values(of: examples)
+        let count = all.count / condition.count
+        for column in 0..<count {
+            let own = stride(from: column, to: all.count, by: count).map { all[$0] }
+            let mean = own.reduce(0, +) / Float(own.count)
+            medians.append(own.sorted()[own.count / 2])
+            spreads.append(
+                max(1e-2, (own.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Float(own.count)).squareRoot()))
+        }
+        rows = rows(values: all, condition)
+        (decorrelation, offsets) = Self.decorrelation(of: rows)
+    }
+
+    /// The observables of an example, and the numbers of its row.
+    package var count: Int { medians.count }
+    package var width: Int { rows.shape[1] }
+
+    /// The observables of examples `[N, ...]`, as `[N, count]`.
+    package func values(of examples: Tensor) -> [Float] {
+        Self.observe(examples, observables, \.values).flatMap(\.self)
+    }
+
+    package func rows(of examples: Tensor, _ condition: Condition) -> Tensor {
+        rows(values: values(of: examples), condition)
+    }
+
+    /// Formula: 2 asinh(z / 2) of each standardised value z.
+    package func rows(values: [Float], _ condition: Condition) -> Tensor {
+        var numbers: [Float] = []
+        for n in 0..<condition.count {
+            for column in 0..<count { numbers.append(2 * asinh(half(values[n * count + column], column))) }
+            numbers += condition.numbers[n]
+            for label in 0..<classes { numbers.append(label == condition.labels[n] ? 2 : 0) }
+        }
+        return Tensor(numbers, Shape(condition.count, numbers.count / condition.count))
+    }
+
+    private func half(_ value: Float, _ column: Int) -> Float { (value - medians[column]) / (2 * spreads[column]) }
+
+    /// Rows in the units in which the real ones have the mean 0 and no correlations. There a small difference between two
+    /// observables that nearly agree counts as much as each of them.
+    func decorrelated(_ rows: Variable) -> Variable {
+        linear(rows, weight: Variable(decorrelation), bias: Variable(offsets))
+    }
+
+    /// Each row beside its ``decorrelated(_:)`` form.
+    package func withDecorrelated(_ rows: Tensor) -> Tensor {
+        let (both, pixel) = ([Variable(rows), decorrelated(Variable(rows))], Shape(rows.shape[0], 1, 1, width))
+        return concatenate(reshape(both[0], pixel), reshape(both[1], pixel)).value.reshaped(
+            Shape(rows.shape[0], 2 * width))
+    }
+
+    /// The rows of examples, and the gradient by the examples for one by the rows.
+    func observe(_ examples: Tensor, _ condition: Condition) -> (rows: Tensor, gradient: (Tensor) -> Tensor) {
+        let observations = Self.observe(examples, observables, \.self)
+        return (
+            rows(values: observations.flatMap(\.values), condition),
+            { byRows in
+                let (result, size) = (Tensor(uninitialized: examples.shape), examples.shape.countPerSample)
+                for (n, observation) in observations.enumerated() {
+                    let byValues = observation.values.enumerated().map { column, value in
+                        let half = half(value, column)
+                        return byRows.pointer[n * width + column] / (spreads[column] * (1 + half * half).squareRoot())
+                    }
+                    (result.pointer + n * size).update(from: observation.gradient(byValues), count: size)
+                }
+                return result
+            }
+        )
+    }
+
+    private static func observe<Part>(
+        _ examples: Tensor, _ observables: any ExampleObservables, _ part: (Observation) -> Part
+    ) -> [Part] {
+        let (size, numbers) = (examples.shape.countPerSample, examples.buffer)
+        return withExtendedLifetime(examples) {
+            (0..<examples.shape[0]).map { part(observables.observe(Array(numbers[$0 * size..<($0 + 1) * size]))) }
+        }
+    }
+
+    /// L⁻¹ and -L⁻¹ mean, where L Lᵀ is the covariance of the rows plus the ridge.
+    private static func decorrelation(of rows: Tensor) -> (matrix: Tensor, offsets: Tensor) {
+        let (count, order, numbers) = (rows.shape[0], rows.shape[1], rows.elements.map(Double.init))
+        var (factor, means) = ([Double](repeating: 0, count: order * order), [Double](repeating: 0, count: order))
+        for first in stride(from: 0, to: numbers.count, by: order) {
+            for i in 0..<order {
+                means[i] += numbers[first + i] / Double(count)
+                for j in 0...i { factor[i * order + j] += numbers[first + i] * numbers[first + j] }
+            }
+        }
+        var inverse = [Double](repeating: 0, count: order * order)
+        for i in 0..<order {
+            for j in 0...i {
+                let covariance = factor[i * order + j] / Double(count) - means[i] * means[j] + (i == j ? ridge : 0)
+                let rest = (0..<j).reduce(covariance) { $0 - factor[i * order + $1] * factor[j * order + $1] }
+                factor[i * order + j] = i == j ? rest.squareRoot() : rest / factor[j * order + j]
+            }
+            for j in 0...i {
+                let sum = (j..<i).reduce(i == j ? 1 : 0) { $0 - factor[i * order + $1] * inverse[$1 * order + j] }
+                inverse[i * order + j] = sum / factor[i * order + i]
+            }
+        }
+        let offsets = (0..<order).map { i in (0...i).reduce(0) { $0 - inverse[i * order + $1] * means[$1] } }
+        return (Tensor(inverse.map { Float($0) }, Shape(order, order)), Tensor(offsets.map { Float($0) }, Shape(order)))
+    }
+}
+
+/// What is random in the losses on observables, for one microbatch.
+package struct ObservableDraws {
+    /// Rows of real examples.
+    let real: Tensor
+    /// What the discriminator sees added to these rows once they are decorrelated, and to the student's.
+    let realNoise: Tensor, generatedNoise: Tensor
+
+    /// Real rows cost little, and more of them make both losses less noisy.
+    private static let fewestReal = 64
+    private static let noiseDeviation: Float = 0.05
+
+    package init(_ observables: RealObservables, count: Int, seed: UInt64, step: Int, firstSample: Int) {
+        let (realCount, width, all) = (max(count, Self.fewestReal), observables.width, observables.rows)
+        real = Tensor(uninitialized: Shape(realCount, width))
+        let places = RandomStream(seed: seed, purpose: .observableIndex, draw: firstSample)
+        for n in 0..<realCount {
+            let row = places.integer(in: 0...all.shape[0] - 1, step: step, sample: n)
+            (real.pointer + n * width).update(from: all.pointer + row * width, count: width)
+        }
+        func noise(_ count: Int, draw: Int) -> Tensor {
+            let unit = RandomStream(seed: seed, purpose: .observableNoise, draw: draw)
+                .normal(Shape(1, count * width), step: step, firstSample: firstSample)
+            return scale(Variable(unit.reshaped(Shape(count, width))), by: Self.noiseDeviation).value
+        }
+        (realNoise, generatedNoise) = (noise(realCount, draw: 0), noise(count, draw: 1))
+    }
+}
+
+/// A discriminator that reads decorrelated rows of observables: two hidden layers.
+struct ObservableHead: Sendable {
+    private let first: LinearLayer, second: LinearLayer, output: LinearLayer
+
+    private static let channels = 128
+
+    /// Adds `head.observables.0.weight` and so on to the layout.
+    init(_ layout: inout ParameterLayout, width: Int) {
+        first = LinearLayer(&layout, "head.observables.0", inputs: width, outputs: Self.channels)
+        second = LinearLayer(&layout, "head.observables.2", inputs: Self.channels, outputs: Self.channels)
+        output = LinearLayer(&layout, "head.observables.4", inputs: Self.channels, outputs: 1)
+    }
+
+    /// Shapes: rows and noise `[N, width]`, result `[N, 1]`.
+    func callAsFunction(_ rows: Variable, noise: Tensor, _ weights: BoundWeights) -> Variable {
+        let weights = weights.ofOwnLayers
+        return output(silu(second(silu(first(add(rows, Variable(noise)), weights)), weights)), weights)
+    }
+}
+
+/// a b, or a bᵀ.
+func product(_ a: Tensor, _ b: Tensor, transposed: Bool) -> Tensor {
+    let result = Tensor(uninitialized: Shape(a.shape[0], b.shape[transposed ? 0 : 1]))
+    MatrixProduct.multiply(
+        a.pointer, b.pointer, transposedB: transposed, into: result.pointer, rows: a.shape[0], inner: a.shape[1],
+        columns: result.shape[1])
+    return result
+}

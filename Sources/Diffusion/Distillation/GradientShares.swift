@@ -1,0 +1,49 @@
+import DMDTensors
+
+/// The losses of the student that have a gradient at its images.
+package enum StudentLoss: String, Sendable, CaseIterable {
+    case matching, gan
+    /// The discriminator on observables, and the energy distance between them.
+    case observables, coverage
+}
+
+/// Weighs losses by the size of their gradients instead of by fixed numbers, which depend on the data and change during a run.
+///
+/// Formula: a loss gets the weight share · |matching gradient| / |its gradient|, with running means of the norms at an image
+/// (as Esser et al. 2021 weigh the GAN of VQGAN). Without matching, the numerator is 1.
+package struct GradientShares: Sendable {
+    private let shares: [StudentLoss: Float]
+    /// The running means of the norms, without the weights that follow from them. They are the same on all ranks.
+    package var norms: [StudentLoss: Double] = [:]
+
+    private static let keep = 0.98
+
+    package init(_ configuration: DistillationConfiguration) {
+        let all: [StudentLoss: Double] = [
+            .gan: configuration.ganWeight == .byShare ? configuration.ganShare : 0,
+            .observables: configuration.observableShare, .coverage: configuration.coverageShare,
+        ]
+        shares = all.filter { $0.value > 0 }.mapValues { Float($0) }
+    }
+
+    /// All losses keep their weights.
+    package init() { shares = [:] }
+
+    /// The losses whose norms it needs.
+    package var losses: [StudentLoss] {
+        shares.isEmpty ? [] : StudentLoss.allCases.filter { $0 == .matching || shares[$0] != nil }
+    }
+
+    /// Notes the mean norm of a loss's gradient in a whole batch.
+    package mutating func note(_ norm: Double, of loss: StudentLoss) {
+        if norm > 0 { norms[loss] = Self.keep * (norms[loss] ?? norm) + (1 - Self.keep) * norm }
+    }
+
+    /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed.
+    func weight(of loss: StudentLoss, among own: [StudentLoss: Float]) -> Float? {
+        guard let share = shares[loss], let norm = own[loss] else { return nil }
+        // A gradient that leaps up must not wait for its mean.
+        let usual = max(norms[loss].map { Float($0) } ?? norm, norm / 2)
+        return usual > 0 ? share * (norms[.matching].map { Float($0) } ?? own[.matching] ?? 1) / usual : 0
+    }
+}

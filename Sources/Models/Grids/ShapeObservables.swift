@@ -1,0 +1,57 @@
+package import DMDDiffusion
+
+/// The observables that any example has, by its shape alone. Those of a row are its numbers. Those of a series, a map or a
+/// volume are the ``StructureFunctions`` of each channel, and the correlations between channels.
+package struct ShapeObservables: ExampleObservables {
+    /// From the networks' numbers to what people get, in units of its deviation. The gradient takes the opposite way.
+    package typealias Decoding = @Sendable ([Float]) -> Observation
+
+    /// Nil for a row.
+    private let functions: StructureFunctions?
+    private let sizes: [Int]
+    /// The places of each channel's numbers.
+    private let channels: [[Int]]
+    private let decoding: Decoding?
+
+    private static let mostChannels = 8
+
+    /// Numbers before the array, such as the energies of a shower's layers, are left out. `decoding` is nil if people get the
+    /// networks' numbers.
+    package init(_ network: NetworkConfiguration, decoding: Decoding? = nil) {
+        let shape = network.exampleShape
+        let first = network.resolution * network.resolution * network.imageChannels - shape.count
+        (sizes, self.decoding) = (shape.gridSizes, decoding)
+        functions = sizes.isEmpty ? nil : StructureFunctions(sizes: sizes)
+        channels = shape.channelPlaces.prefix(Self.mostChannels).map { $0.map { first + $0 } }
+    }
+
+    package func observe(_ example: [Float]) -> Observation {
+        guard let functions else { return Observation(example) { $0 } }
+        let decoded = decoding?(example) ?? Observation(example) { $0 }
+        var record = StructureFunctions.Record()
+        let fields = channels.map { record.field($0.map { decoded.values[$0] }, sizes: sizes) }
+        let units = fields.map { functions.measure($0, &record) }
+        for (index, a) in units.enumerated() {
+            for b in units[..<index] {
+                let count = Float(a.values.count)
+                record.add([zip(a.values, b.values).reduce(0) { $0 + $1.0 * $1.1 } / count]) { slopes in
+                    a.gradient.add { slopes[0] * b.values[$0] / count }
+                    b.gradient.add { slopes[0] * a.values[$0] / count }
+                }
+            }
+        }
+        return Observation(record.values) { [record] slopes in
+            var gradient = [Float](repeating: 0, count: example.count)
+            record.backward(slopes)
+            for (places, field) in zip(channels, fields) {
+                for (place, slope) in zip(places, field.gradient) { gradient[place] = slope }
+            }
+            return decoded.gradient(gradient)
+        }
+    }
+
+    /// The decoding of pictures: values beyond black and white are cut.
+    package static let clipping: Decoding = { pixels in
+        Observation(pixels.map { 2 * min(1, max(-1, $0)) }) { zip($0, pixels).map { abs($1) < 1 ? 2 * $0 : 0 } }
+    }
+}

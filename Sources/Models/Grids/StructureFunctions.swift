@@ -1,0 +1,157 @@
+import Glibc
+
+/// Statistics of one quantity on a grid, and their gradient: its level, its spread and quantiles, its coarse shape, and how much
+/// it varies over each distance along each axis (Kolmogorov 1941).
+///
+/// Sizes enter as logarithms, so a flat sea floor counts as much as a mountain.
+struct StructureFunctions: Sendable {
+    /// Numbers, and the gradient by them that has been found so far.
+    final class Field {
+        let values: [Float], sizes: [Int]
+        var gradient: [Float] = []
+
+        fileprivate init(_ values: [Float], sizes: [Int]) { (self.values, self.sizes) = (values, sizes) }
+    }
+
+    /// The statistics so far, and the steps that lead their gradient back to the fields, last step first.
+    struct Record {
+        private(set) var values: [Float] = []
+        private var fields: [Field] = []
+        private var steps: [(_ gradient: [Float]) -> Void] = []
+
+        mutating func field(_ values: [Float], sizes: [Int]) -> Field {
+            fields.append(Field(values, sizes: sizes))
+            return fields[fields.count - 1]
+        }
+
+        /// `backward` gets the gradient by these values.
+        mutating func add(_ new: [Float], backward: @escaping ([Float]) -> Void) {
+            let range = values.count..<values.count + new.count
+            values += new
+            steps.append { backward(Array($0[range])) }
+        }
+
+        /// Sets the gradients of the fields.
+        func backward(_ gradient: [Float]) {
+            for field in fields { field.gradient = [Float](repeating: 0, count: field.values.count) }
+            for step in steps.reversed() { step(gradient) }
+        }
+    }
+
+    private let sizes: [Int]
+    /// The block of each number, among about 16.
+    private let blocks: [Int], blockSizes: [Float]
+
+    /// The square of a difference that is too small to matter, in numbers of unit variance.
+    private static let floor: Float = 1e-5
+    private static let quantiles: [Double] = [0, 0.03, 0.15, 0.5, 0.85, 0.97, 1]
+
+    init(sizes: [Int]) {
+        let cuts = sizes.map { min($0, [16, 4, 2][min(sizes.count, 3) - 1]) }
+        let blocks = zip(sizes, cuts).reduce([0]) { blocks, axis in
+            blocks.flatMap { block in (0..<axis.0).map { block * axis.1 + $0 * axis.1 / axis.0 } }
+        }
+        (self.sizes, self.blocks) = (sizes, blocks)
+        blockSizes = blocks.reduce(into: [Float](repeating: 0, count: cuts.reduce(1, *))) { $0[$1] += 1 }
+    }
+
+    /// Adds the statistics of a field to the record. Returns the field without its mean, divided by its deviation.
+    func measure(_ field: Field, _ record: inout Record) -> Field {
+        let unit = standardised(field, &record)
+        let order = unit.values.indices.sorted { unit.values[$0] < unit.values[$1] }
+        let places = Self.quantiles.map { order[Int(($0 * Double(order.count - 1)).rounded())] }
+        record.add(places.map { unit.values[$0] }) {
+            for (place, slope) in zip(places, $0) { unit.gradient[place] += slope }
+        }
+        var means = blockSizes.map { _ in Float(0) }
+        for (block, value) in zip(blocks, unit.values) { means[block] += value }
+        record.add(zip(means, blockSizes).map(/)) { gradient in
+            for (place, block) in blocks.enumerated() { unit.gradient[place] += gradient[block] / blockSizes[block] }
+        }
+        for (axis, size) in sizes.enumerated() {
+            for lag in sequence(first: 1, next: { 2 * $0 }).prefix(while: { 4 * $0 <= size }) {
+                let first = Self.differences(of: field, axis: axis, lag: lag, &record)
+                Self.addSize(of: first, &record)
+                Self.addSize(of: Self.differences(of: first, axis: axis, lag: lag, &record), &record)
+                guard lag == 1 else { continue }
+                Self.addPowerMeans(of: first, &record)
+                if axis > 0 { Self.addSize(of: Self.differences(of: first, axis: axis - 1, lag: 1, &record), &record) }
+            }
+        }
+        return unit
+    }
+
+    /// Adds the mean and the logarithm of the deviation.
+    private func standardised(_ field: Field, _ record: inout Record) -> Field {
+        let count = Float(field.values.count)
+        let mean = field.values.reduce(0, +) / count
+        let deviation = (field.values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / count + Self.floor).squareRoot()
+        let unit = record.field(field.values.map { ($0 - mean) / deviation }, sizes: sizes)
+        record.add([mean, log(deviation)]) { slopes in
+            let constant = (slopes[0] - unit.gradient.reduce(0, +) / deviation) / count
+            let factor = (slopes[1] - zip(unit.gradient, unit.values).reduce(0) { $0 + $1.0 * $1.1 }) / count
+            field.gradient.add { constant + (unit.gradient[$0] + factor * unit.values[$0]) / deviation }
+        }
+        return unit
+    }
+
+    /// x[i + lag] - x[i] along an axis.
+    private static func differences(of field: Field, axis: Int, lag: Int, _ record: inout Record) -> Field {
+        var sizes = field.sizes
+        sizes[axis] -= lag
+        let stride = sizes[(axis + 1)...].reduce(1, *)
+        let (lines, length, shift) = (sizes[..<axis].reduce(1, *), sizes[axis] * stride, lag * stride)
+        var values = [Float](repeating: 0, count: lines * length)
+        for line in 0..<lines {
+            let x = field.values
+            values.add(in: line * length..<(line + 1) * length) {
+                x[$0 &+ (line &+ 1) &* shift] - x[$0 &+ line &* shift]
+            }
+        }
+        let result = record.field(values, sizes: sizes)
+        record.add([]) { _ in
+            let slopes = result.gradient
+            for line in 0..<lines {
+                let first = line * (length + shift)
+                field.gradient.add(in: first..<first + length) { -slopes[$0 &- line &* shift] }
+                field.gradient.add(in: first + shift..<first + shift + length) { slopes[$0 &- (line &+ 1) &* shift] }
+            }
+        }
+        return result
+    }
+
+    /// Adds the logarithm of the root mean square.
+    private static func addSize(of field: Field, _ record: inout Record) {
+        let (x, count) = (field.values, Float(field.values.count))
+        let square = x.reduce(0) { $0 + $1 * $1 } / count + floor
+        record.add([log(square) / 2]) { slopes in
+            let factor = slopes[0] / (count * square)
+            field.gradient.add { factor * x[$0] }
+        }
+    }
+
+    /// Adds the logarithms of the power means of |x| with the exponents 1/2, 1 and 4. Beside that with 2, they tell evenly rough
+    /// fields from smooth ones with a few edges.
+    private static func addPowerMeans(of field: Field, _ record: inout Record) {
+        let x = field.values
+        let squares = x.map { $0 * $0 + floor }
+        let roots = squares.map { $0.squareRoot() }
+        for (exponent, powers) in [
+            (Float(0.5), roots.map { $0.squareRoot() }), (1, roots), (4, squares.map { $0 * $0 }),
+        ] {
+            let sum = powers.reduce(0, +)
+            record.add([log(sum / Float(x.count)) / exponent]) { slopes in
+                let factor = slopes[0] / sum
+                field.gradient.add { factor * powers[$0] * x[$0] / squares[$0] }
+            }
+        }
+    }
+}
+
+extension [Float] {
+    /// Adds a term to each element, or to those in a range.
+    @inline(always)
+    mutating func add(in range: Range<Int>? = nil, _ term: (_ place: Int) -> Float) {
+        withUnsafeMutableBufferPointer { sums in for place in range ?? sums.indices { sums[place] += term(place) } }
+    }
+}

@@ -1,0 +1,217 @@
+import DMDCoordination
+import DMDDatasets
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+package import DMDRuns
+import DMDTensors
+package import DMDTraining
+import Foundation
+
+/// A whole configuration for some data and minutes. This is where the ``Rules`` meet files and clocks.
+package struct Recipe {
+    package private(set) var run: RunConfiguration
+    /// What was found and chosen: a line each.
+    package private(set) var notes: [String] = []
+    package private(set) var pace = Pace()
+
+    /// What the user has set. It wins over every rule.
+    private let given: RunConfiguration, givenKeys: Set<String>
+    private let budget: Budget
+
+    /// The keys that do not depend on what the data hold: the run is named after them, and has a rank for each core.
+    ///
+    /// Throws: if an override is wrong.
+    package static func draft(source: String, overrides: [String]) throws(ConfigurationError) -> RunConfiguration {
+        let file = URL(fileURLWithPath: source).standardizedFileURL.lastPathComponent.drop { $0 == "." }
+        let name = String(file.prefix { $0 != "." }.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
+            .trimmingCharacters(in: ["-"])
+        var draft = try RunConfiguration.draft(
+            yaml: """
+                run: {name: \((name.isEmpty ? "data" : name).yaml)}
+                data: {source: \(source.yaml)}
+                distil: {recipe: short}
+                """, overrides: overrides)
+        if !keys(of: overrides).contains("launch.ranks") {
+            draft.launch.ranks = max(1, ThisMachine.coreCount / draft.launch.threadsPerRank)
+        }
+        return draft
+    }
+
+    private static func keys(of overrides: [String]) -> Set<String> {
+        Set(overrides.map { String($0.prefix { $0 != "=" }) })
+    }
+
+    /// Reads a sample of the data, and times the networks for a few seconds. It writes nothing.
+    ///
+    /// Throws: if the data cannot be used, or if the overrides do not fit them or each other.
+    package init(source: String, minutes: Double, calls: Int, overrides: [String]) throws {
+        let start = monotonicSeconds()
+        given = try Self.draft(source: source, overrides: overrides)
+        (run, givenKeys) = (given, Self.keys(of: overrides))
+        budget = Budget(seconds: 60 * minutes, cores: given.launch.threadsOfAllRanks, calls: calls)
+        if given.launch.findsHosts(), !givenKeys.contains("launch.ranks") {
+            throw CommandFailure(
+                .usage, "on several machines, --minutes needs their cores; add --set launch.ranks=NUMBER")
+        }
+
+        let (shape, count) = try surveyData()
+        if try !takeTeachersNetwork() {
+            apply { [budget] in $0.network = Rules.network($0.network, shape, count: count, budget) }
+        }
+        apply { [budget] in Rules.setBatches(&$0, shape, budget) }
+        run.imitate.steps = 1
+        try reload()
+
+        let examples = try run.kind.open()
+        let sample = try run.kind.sample(of: examples, count: min(2000, max(100, (1 << 21) / shape.count)))
+        guard !sample.isEmpty else {
+            throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
+        }
+        let (spectrum, weightCount) = (Spectrum(of: sample), Denoiser(run.network).layout.parameterCount)
+        apply { run in
+            if run.kind.valuesAreBounded, !run.teacher.isGiven {
+                run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
+            }
+            run.precision = Rules.precision(of: run.network, weightCount: weightCount)
+        }
+        apply { Rules.setNoiseLevels(&$0, spectrum, calls: calls) }
+        apply { Rules.setRates(&$0, weightCount: weightCount) }
+
+        // The run opens and surveys the data again, twice.
+        let surveySeconds = monotonicSeconds() - start
+        pace = try Pace(measuring: run)
+        pace.fixed += monotonicSeconds() - start + surveySeconds
+        apply { [pace, budget, givenKeys] in
+            Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
+        }
+        notes += summary(shape, count: count, spectrum, weightCount: weightCount)
+    }
+
+    /// The configuration as a file, with the notes as its comment. It has only the keys that are special.
+    package var yaml: String {
+        let keys = run.specialKeys(beside: ["run.name", "run.defaults", "data.source", "distil.recipe"])
+        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys)
+    }
+
+    private mutating func apply(_ rule: (inout RunConfiguration) -> Void) {
+        rule(&run)
+        run.take(givenKeys.contains, from: given)
+    }
+
+    /// Checks the configuration as a run does, and takes what its files say.
+    private mutating func reload() throws(ConfigurationError) {
+        run.take(givenKeys.contains, from: given)
+        run = try RunConfiguration.parse(yaml: yaml, fileName: "the chosen settings")
+    }
+
+    // MARK: - Data
+
+    /// Sets the keys that describe the data. Returns the shape and the number of the examples.
+    private mutating func surveyData() throws -> (shape: ExampleShape, count: Int) {
+        guard case .file(let path) = run.data.source else {
+            guard run.data.source == .digits else {
+                throw CommandFailure(
+                    .usage, "\(run.data.source.yaml) is a configuration of its own; leave --minutes out")
+            }
+            return (run.network.exampleShape, try DigitsRecords.embedded().count)
+        }
+        guard FileManager.default.fileExists(atPath: path) || ArrayFile.isAt(path) else {
+            throw CommandFailure(.inputMissing, "\(path): no such file or folder; --minutes takes the argument as data")
+        }
+        switch DataFormat(at: path) {
+        case .arrays: return try surveyArrays(path)
+        case .pictures: return try surveyPictures(PictureSurvey(path: path))
+        case .lmdb, .prompts, .records:
+            throw CommandFailure(
+                .badData,
+                "\(path) is not a table, a file of arrays or a folder of pictures, which --minutes needs; "
+                    + "name other data in data.source of a configuration")
+        }
+    }
+
+    private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
+        if run.data.values.names.isEmpty,
+            let (name, others) = try ArrayFile.largestArray(at: path, conditions: run.data.conditions)
+        {
+            run.data.values = [name]
+            notes.append(
+                "\(name) is the largest array; to use \(others.listed()) too, name them in data.values or data.conditions"
+            )
+        }
+        // A network that reads any shape lets the files tell theirs.
+        run.network.backbone = .grid
+        try ArrayKind.readFiles(into: &run)
+        let shape = run.data.transform.dividesEnergy ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
+        apply {
+            $0.data.whitening = $0.data.transform.dividesEnergy || $0.teacher.isGiven ? 0 : Rules.whitening(of: shape)
+        }
+        return (shape, try run.kind.open().count)
+    }
+
+    private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {
+        let (all, count) = (survey.pictures, min(32, survey.pictures.count))
+        let pictures = (0..<count).compactMap { number in
+            (try? all[number * all.count / count].picture()).map {
+                (side: min($0.height, $0.width), channels: $0.channels)
+            }
+        }
+        guard !pictures.isEmpty else {
+            throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
+        }
+        apply { [budget] run in
+            run.network.resolution = Rules.pictureSide(
+                ofPicturesWith: pictures.map(\.side).sorted()[pictures.count / 2], budget)
+            run.network.imageChannels = pictures.map(\.channels).max() ?? 3
+            (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
+            run.network.textChannels = survey.hasCaptions ? 64 : 0
+        }
+        return (run.network.exampleShape, all.count)
+    }
+
+    /// Takes the network of `teacher.weights`. False if the run trains its teacher, or if the file does not describe it.
+    private mutating func takeTeachersNetwork() throws -> Bool {
+        guard run.teacher.isGiven else { return false }
+        try run.readNamedFiles(continuesRun: false)
+        if let model = run.teacher.model {
+            throw CommandFailure(
+                .usage,
+                "--minutes has no rules for such a teacher; start from the configuration \(model.pipeline.configurationName ?? "that dmd2 config lists for it")"
+            )
+        }
+        guard run.network.unet2D == nil else { return true }
+        let file = try SafetensorsFile(weights: ShippedWeights.path(of: run.teacher.weights))
+        guard let description = try? NetworkDescription(file) else { return false }
+        apply { ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "") }
+        return true
+    }
+
+    // MARK: - Text
+
+    private func summary(_ shape: ExampleShape, count: Int, _ spectrum: Spectrum, weightCount: Int) -> [String] {
+        let kind =
+            run.network.resolution > 1
+            ? "pictures" : ["rows", "series", "maps", "volumes"][min(3, shape.gridSizes.count)]
+        let size =
+            shape.gridSizes.isEmpty
+            ? counted(run.network.imageChannels, "number")
+            : shape.gridSizes.map(String.init).joined(separator: " x ") + " in "
+                + counted(shape.channelCount, "channel")
+        let stages = [
+            ("teacher", run.teacher.steps, pace.teacher), ("classifier", run.classifier.steps, pace.classifier),
+            ("imitate", run.imitate.steps, pace.imitate), ("distil", run.distil.studentUpdates, pace.distil),
+        ]
+        let lengths = stages.filter { $0.2 > 0 }.map {
+            "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: Double($1) * $2))"
+        }
+        let total = stages.reduce(pace.fixed) { $0 + Double($1.1) * $1.2 }
+        return [
+            "found \(NumberText.count(count)) \(kind) of \(size); noise of \(NumberText.figure(spectrum.leadingDeviation)) hides their strongest pattern",
+            "chose \(run.teacher.isGiven ? "the teacher's" : "a") \(run.network.backbone.rawValue) network of \(NumberText.count(weightCount)) weights, "
+                + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
+            lengths.joined(separator: ", "),
+        ]
+            + (total > 1.2 * budget.seconds
+                ? ["these minutes are too few: the run will take about \(NumberText.duration(seconds: total))"] : [])
+    }
+}

@@ -1,0 +1,224 @@
+import DMDDiffusion
+import DMDKernels
+package import DMDModels
+import DMDRuns
+import DMDTensors
+package import DMDTraining
+import Foundation
+
+/// What somebody gives a run.
+package struct Budget: Sendable, Equatable {
+    package let seconds: Double
+    /// The cores of all ranks together.
+    package let cores: Int
+    /// The network calls of the student.
+    package let calls: Int
+
+    package init(seconds: Double, cores: Int, calls: Int = 1) {
+        (self.seconds, self.cores, self.calls) = (seconds, cores, calls)
+    }
+
+    /// The processor time as a multiple of ten minutes on two cores, where the rules were fitted.
+    var scale: Double { seconds * Double(cores) / 1200 }
+}
+
+/// The seconds that the parts of a run take, on all its ranks together.
+package struct Pace: Sendable, Equatable {
+    /// One step of each stage that trains.
+    package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
+    /// One call of the network for one example, and what the classifier takes to describe one.
+    package var call = 0.0, judgement = 0.0
+    /// What does not depend on the lengths of the stages: starting, preparing the data, comparing samples with them.
+    package var fixed = 0.0
+
+    package init() {}
+}
+
+/// The settings of a run, as pure functions of its data and its budget. Each rule changes only its own keys.
+///
+/// More processor time goes half into a larger network and half into more examples, as compute-optimal training has it (Hoffmann et
+/// al. 2022). The examples in turn go half into larger batches.
+package enum Rules {
+    // MARK: - Data
+
+    /// The side to which pictures are scaled. Twice the side takes eight times the time. None is enlarged.
+    package static func pictureSide(ofPicturesWith shortestSide: Int, _ budget: Budget) -> Int {
+        let doublings = min(4, max(0, Int(log2(max(1, budget.scale)) / 3)))
+        return min(shortestSide, 32 << doublings)
+    }
+
+    /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in
+    /// the noise that full whitening raises.
+    package static func whitening(of shape: ExampleShape) -> Double { shape.gridSizes.isEmpty ? 1 : 0.6 }
+
+    // MARK: - Network
+
+    /// The largest network of its kind that the time allows, and that `count` examples can fill without being learnt by heart.
+    /// `network` has the sizes of the data.
+    package static func network(_ network: NetworkConfiguration, _ shape: ExampleShape, count: Int, _ budget: Budget)
+        -> NetworkConfiguration
+    {
+        let isRow = shape.gridSizes.isEmpty
+        let mostOperations = (isRow ? 6e5 : 2.6e7) * budget.scale.squareRoot()
+        let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
+        let candidates = (0..<16).lazy.map { size in
+            isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
+        }
+        let fitting = candidates.prefix { candidate in
+            let denoiser = Denoiser(candidate)
+            return Double(denoiser.layout.parameterCount) <= mostWeights && operations(of: denoiser) <= mostOperations
+        }
+        return Array(fitting).last ?? candidates[0]
+    }
+
+    private static func mlp(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        var network = data
+        (network.backbone, network.arraySizes, network.attentionResolutions) = (.mlp, [], [])
+        (network.channelMultipliers, network.channelMultiplierEmbedding) = ([1], 1)
+        (network.channels, network.blocks) = ([32, 48][size % 2] << (size / 2), 2 + size / 6)
+        return network
+    }
+
+    /// Patches leave so many cells that the finest level can still have some dozen channels. Levels follow until a few cells see
+    /// the whole example.
+    private static func grid(_ data: NetworkConfiguration, _ shape: ExampleShape, size: Int, mostOperations: Double)
+        -> NetworkConfiguration
+    {
+        var patch = zip(shape.sizes, shape.areChannels).map { $1 ? $0 : 1 }
+        func cells() -> [Int] { zip(shape.sizes, patch).map { ($0 + $1 - 1) / $1 } }
+        let (mostCells, fewestNumbers) = (max(256, Int(mostOperations / 1e5)), shape.gridSizes.count == 1 ? 8 : 1)
+        while cells().reduce(1, *) > mostCells || patch.reduce(1, *) < fewestNumbers && cells().reduce(1, *) > 16 {
+            let longest = cells().max() ?? 1
+            // Axes of about one length keep patches of one size.
+            for (axis, count) in cells().enumerated() where 2 * count > longest && count > 1 {
+                patch[axis] = min(shape.sizes[axis], 2 * patch[axis])
+            }
+        }
+        var (levels, coarsest) = (1, cells())
+        while coarsest.reduce(1, *) > 16 || coarsest.max() ?? 0 > 4 {
+            (levels, coarsest) = (levels + 1, coarsest.map { ($0 + 1) / 2 })
+        }
+        // Widths are multiples of 16, which the fastest convolutions need.
+        // Depth comes first: a single call must decide in its layers what the teacher decides in its steps.
+        let widths = size < 3 ? [[1, 2, 3], [2, 3, 4], [2, 3, 4]][size] : [[4, 6, 8], [3, 4, 6]][size % 2]
+        var network = data
+        (network.backbone, network.attentionResolutions) = (.grid, [])
+        network.arraySizes = data.resolution == 1 ? shape.sizes : []
+        network.patch = data.resolution == 1 ? patch : Array(patch.prefix(2))
+        (network.channels, network.blocks) = (16 << max(0, (size - 3) / 2), size < 2 ? 1 : 2)
+        // A single level is as wide as a coarsest one.
+        network.channelMultipliers = (0..<levels).map { widths[min(2, $0 + max(0, 3 - levels))] }
+        network.channelMultiplierEmbedding = widths[1]
+        return network
+    }
+
+    /// The floating-point operations of one call for one example.
+    private static func operations(of denoiser: Denoiser) -> Double {
+        DryRun.calls {
+            _ = denoiser(
+                Variable(Tensor(uninitialized: denoiser.shape(1))), sigma: [1],
+                condition: denoiser.backbone.exampleCondition(count: 1), .frozen(NetworkWeights(denoiser.layout)))
+        }.sum(\.operations)
+    }
+
+    /// bfloat16 only pays for wide layers. A processor without it computes in float32 anyway.
+    package static func precision(of network: NetworkConfiguration, weightCount: Int) -> PrecisionConfiguration {
+        PrecisionConfiguration(all: network.backbone != .mlp && weightCount >= 5_000_000 ? .bfloat16 : .float32)
+    }
+
+    // MARK: - Training
+
+    /// Batches, and the parts in which ranks share them. There are at least four parts, so that a run can take more ranks.
+    package static func setBatches(_ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget) {
+        func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
+        let microbatches = powerOfTwo(atLeast: Double(max(4, run.launch.ranks)))
+        let (usual, leastPart) = shape.gridSizes.isEmpty ? (512.0, 32) : (32.0, 4)
+        let batch = max(powerOfTwo(atLeast: 0.7 * usual * pow(budget.scale, 0.25)), leastPart * microbatches)
+        (run.teacher.batch, run.teacher.microbatches) = (batch, microbatches)
+        (run.distil.batch, run.distil.microbatches) = (batch, microbatches)
+        if run.kind.hasClassifier {
+            (run.classifier.batch, run.classifier.microbatches) = (max(64, 4 * microbatches), microbatches)
+        }
+        run.evaluate.batch = max(batch / microbatches, min(500, max(8, (1 << 15) / shape.count)))
+    }
+
+    /// Noise levels span from well below the data's deviation to well above their strongest pattern. Rare events can be stronger
+    /// than any principal component, so the span is wide even for data without one.
+    package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
+        let (deviation, schedule) = (run.network.sigmaData, run.network.noiseSchedule)
+        let (low, high) = (0.06 * deviation, max(3 * spectrum.leadingDeviation, 16 * deviation))
+        run.teacher.logSigmaMean = rounded(log(low * high) / 2)
+        run.teacher.logSigmaDeviation = rounded(log(high / low) / 4)
+        func index(_ sigma: Double) -> Int {
+            (0..<NoiseSchedule.levels).first { Double(schedule.sigma($0)) >= sigma } ?? NoiseSchedule.levels - 1
+        }
+        (run.distil.minIndex, run.distil.maxIndex) = (index(low), index(high))
+        run.distil.ganMaxIndex = index(high / 8) + 1
+        // Far above the data's patterns a teacher has nothing to say, and may have silenced its units for good. An error in
+        // predicted noise enters the image times sigma.
+        let first = min(2 * max(spectrum.leadingDeviation, deviation), run.network.prediction == .epsilon ? 5 : 80)
+        let last = min(0.8 * deviation, first / 5)
+        run.distil.studentSigmas = (0..<calls).map {
+            rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
+        }
+    }
+
+    /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones.
+    package static func setRates(_ run: inout RunConfiguration, weightCount: Int) {
+        let (factor, usual) = (min(1, cbrt(2.5e5 / Double(weightCount))), run.withPresets)
+        for rate: WritableKeyPath<RunConfiguration, Double> in [
+            \.teacher.learningRate, \.imitate.learningRate, \.distil.studentLearningRate, \.distil.criticLearningRate,
+        ] {
+            run[keyPath: rate] = rounded(usual[keyPath: rate] * factor)
+        }
+    }
+
+    // MARK: - Time
+
+    /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
+    private static let teacherShare = 0.2, imitationShare = 0.12, classifierShare = 0.05
+    /// The share of all time in which the evaluation draws.
+    private static let drawingShare = 0.04
+
+    /// The lengths of the stages, so that the run ends with its budget. A stage whose key `isGiven` keeps its length, and the
+    /// distillation gets the rest. `exampleCount` are those that the evaluation describes.
+    package static func setLengths(
+        _ run: inout RunConfiguration, _ pace: Pace, exampleCount: Int, _ budget: Budget,
+        isGiven: (_ key: String) -> Bool
+    ) {
+        let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
+        if !isGiven("evaluate.images") {
+            run.evaluate.images = min(5000, max(300, steps(in: drawingShare * budget.seconds, drawing)))
+        }
+        if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
+        let evaluation =
+            Double(run.evaluate.images) * drawing + Double(exampleCount) * pace.judgement
+            + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
+        let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
+        var rest = training
+        func set(_ key: String, _ length: inout Int, _ interval: inout Int, share: Double, _ seconds: Double) {
+            guard seconds > 0 else { return }
+            if !isGiven(key) { length = steps(in: share * training, seconds) }
+            rest -= Double(length) * seconds
+            interval = steps(in: min(600, max(20, budget.seconds / 20)), seconds)
+        }
+        var (teacher, imitate, distil, never) = (run.teacher, run.imitate, run.distil, 0)
+        set("teacher.steps", &teacher.steps, &run.teacher.checkpointEverySteps, share: teacherShare, pace.teacher)
+        set("classifier.steps", &run.classifier.steps, &never, share: classifierShare, pace.classifier)
+        set("imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps, share: imitationShare, pace.imitate)
+        set(
+            "distil.studentUpdates", &distil.studentUpdates, &run.distil.checkpointEverySteps,
+            share: max(0.1, rest / training), pace.distil)
+        (run.teacher.steps, run.imitate.steps, run.distil.studentUpdates) = (
+            teacher.steps, imitate.steps, distil.studentUpdates
+        )
+    }
+
+    /// The steps that fit into a time, to two digits, and at least one.
+    package static func steps(in seconds: Double, _ each: Double) -> Int {
+        max(1, Int(rounded(min(1e9, seconds / each))))
+    }
+
+    /// To two digits, so that people can read and type it.
+    static func rounded(_ number: Double) -> Double { Double(String(format: "%.2g", number)) ?? number }
+}

@@ -1,0 +1,82 @@
+package import DMDCoordination
+import DMDDiffusion
+import DMDKernels
+package import DMDTensors
+
+/// Gives the student its start: it learns to return what the teacher's sampler makes of the same noise (Yin et al. 2024,
+/// appendix F, for SDXL in one call). Distribution matching only improves samples near those that the student draws already, so
+/// it cannot find the kinds of examples that a first blurred guess lacks.
+///
+/// The teacher draws on the way, and nothing is stored. Steps take turns among some batches of pairs, until each has served
+/// `reuse` times.
+package final class ImitationStage: TrainingStage {
+    package let name = "imitate"
+    package let goal: StageDeclaration.Goal
+    package let microbatches: Int
+    package let batch: Int
+    package let checkpointInterval: Int
+    package let networks: [TrainedNetwork]
+    package let images: TrainingImages
+
+    private let step: DistillationStep
+    private let teacher: FrozenTeacher, sampler: any TeacherSampler
+    private let reuse: Int
+    private let seed: UInt64
+    /// The pairs in use, by their first sample. They follow from it, so a restart makes them again.
+    private var pairs: [Int: NoiseImagePairs] = [:]
+
+    private static let batchesInTurn = 32
+
+    /// The student starts from `trained`, the weights of the teacher's network.
+    init(
+        _ configuration: RunConfiguration, denoiser: Denoiser, trained: NetworkWeights, precision: ElementType,
+        images: TrainingImages, seed: UInt64, owner: Owner?
+    ) {
+        let (settings, distil) = (configuration.imitate, configuration.distil)
+        (goal, checkpointInterval) = (.steps(count: settings.steps), settings.checkpointEverySteps)
+        (microbatches, batch) = (distil.microbatches, distil.batch)
+        (self.images, self.seed, reuse, sampler) = (images, seed, settings.reuse, configuration.imitationSampler)
+        teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
+        step = DistillationStep(denoiser, distil)
+        var optimizer = AdamWConfiguration()
+        (optimizer.matrices, optimizer.beta2) = (distil.optimizer, 0.99)
+        optimizer.maxGradientNorm = Float(distil.maxGradientNorm)
+        let weights = step.critic.studentWeights(from: trained, precision: precision, seed: seed)
+        networks = [
+            TrainedNetwork(
+                name: name, optimizer: NetworkOptimizer(weights, optimizer, keepsAverage: false, owner: owner),
+                learningRate: settings.learningRateSchedule, averageKeep: 0, metricNames: ["loss"])
+        ]
+    }
+
+    package func updates(of kind: StepKind) -> [Int] { [0] }
+
+    package func accumulate(
+        network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
+    ) throws -> [String: Float] {
+        let round = index / (Self.batchesInTurn * reuse)
+        let number = round * Self.batchesInTurn + index % Self.batchesInTurn
+        let first = number * batch + microbatch * microbatchSize
+        let own = try pairs[first] ?? makePairs(first: first, number: number, microbatch: microbatch)
+        let isLastUse = (index / Self.batchesInTurn + 1).isMultiple(of: reuse)
+        pairs[first] = isLastUse ? nil : own
+        return [
+            "loss": step.regressionGradient(
+                own, networks[0].optimizer.weights, weight: 1, distance: meanSquaredDistance, gradient: gradient)
+        ]
+    }
+
+    private func makePairs(first: Int, number: Int, microbatch: Int) throws -> NoiseImagePairs {
+        let (real, condition) = try images.batch(first: first, count: microbatchSize)
+        let sigmas = step.sampler.sigmas
+        let call = DistillationDraws.call(of: sigmas.count, microbatch: microbatch, start: number)
+        var input = RandomStream(seed: seed, purpose: .pairNoise).normal(real.shape, step: 1, firstSample: first)
+        let made = sampler.sample(
+            teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigmas[call]] : []
+        ) { input = $0 }
+        return NoiseImagePairs(call: call, noise: input, images: made, condition: condition)
+    }
+
+    /// It reads only the conditions of examples, and only now and then.
+    package var readsEachBatch: Bool { false }
+}

@@ -1,0 +1,75 @@
+package import DMDDatasets
+package import DMDDiffusion
+import DMDEvaluation
+import DMDKernels
+import DMDModels
+import DMDRuns
+package import DMDTensors
+
+/// Makes the stages of a configuration. Runs, calibrations, benchmarks and forecasts all get theirs here, so they cannot differ.
+package struct StageFactory {
+    package let denoiser: Denoiser
+    private let configuration: RunConfiguration
+    private let precision: PrecisionConfiguration
+    private let owner: Owner?
+
+    /// The stages of one of `rankCount` ranks. Without a `precision`, it is that of a run of one rank on this processor.
+    package init(
+        _ configuration: RunConfiguration, precision: PrecisionConfiguration? = nil, rank: Int = 0,
+        of rankCount: Int = 1
+    ) {
+        (self.configuration, self.precision) = (configuration, precision ?? configuration.precision.onThisProcessor)
+        (denoiser, owner) = (Denoiser(configuration.network), configuration.owner(rank: rank, of: rankCount))
+    }
+
+    private var seed: UInt64 { configuration.run.seed }
+    private var studentSeed: UInt64 { configuration.distil.seed == 0 ? seed : configuration.distil.seed }
+
+    package func teacher(_ examples: any ExampleSource) -> TeacherStage {
+        TeacherStage(
+            configuration.teacher, denoiser: denoiser, precision: precision.teacher,
+            images: TrainingImages(examples, seed: seed), seed: seed, owner: owner)
+    }
+
+    /// `images` are those that it may learn.
+    package func classifier(_ images: TrainingImages) -> ClassifierStage {
+        let network = configuration.network
+        return ClassifierStage(
+            configuration.classifier,
+            classifier: ImageClassifier(
+                resolution: network.resolution, imageChannels: network.imageChannels, classes: network.classes),
+            images: images, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
+    }
+
+    /// `trained` are the weights of the teacher's network.
+    package func imitation(of trained: NetworkWeights, _ examples: any ExampleSource) -> ImitationStage {
+        ImitationStage(
+            configuration, denoiser: denoiser, trained: trained, precision: precision.student,
+            images: TrainingImages(examples, seed: studentSeed), seed: studentSeed, owner: owner)
+    }
+
+    /// `start` is the result of ``imitation(of:_:)``, if the run has that stage. Throws: if the data cannot be read.
+    package func distillation(
+        of trained: NetworkWeights, from start: NetworkWeights? = nil, _ examples: any ExampleSource,
+        regression: DistillationStage.Regression? = nil
+    ) throws -> DistillationStage {
+        let images = TrainingImages(examples, seed: studentSeed)
+        return DistillationStage(
+            configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
+            classes: configuration.network.classes, images: images, regression: regression,
+            observables: configuration.distil.usesObservables || configuration.distil.keepsBest
+                ? try realObservables(images) : nil,
+            evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
+    }
+
+    private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100
+
+    private func realObservables(_ images: TrainingImages) throws -> RealObservables {
+        let (network, size) = (configuration.network, images.source.elementCount)
+        let count = min(Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size))
+        let (examples, condition) = try images.sample(mostValues: count * size).batch
+        return RealObservables(
+            configuration.kind.observables(of: images.source), examples: examples, condition,
+            classes: network.labelCount <= Self.mostObservedClasses ? network.labelCount : 0)
+    }
+}

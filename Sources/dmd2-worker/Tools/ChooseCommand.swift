@@ -1,0 +1,95 @@
+import ArgumentParser
+import DMDCoordination
+import DMDDiffusion
+import DMDFiles
+import DMDRecipe
+import DMDRuns
+import DMDTraining
+import Foundation
+
+/// `dmd2-worker choose` gives `dmd2` the settings for some data and minutes. People do not call it. See ``ChosenRun``.
+///
+/// They depend on a clock, so they are chosen once: a run that has begun goes on with its own.
+struct ChooseCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "choose", abstract: "Choose the settings of a run, in JSON.", shouldDisplay: false)
+
+    @Argument(help: "The data, or the folder of a run.")
+    var source: String
+
+    @OptionGroup var budget: BudgetOptions
+    @OptionGroup var overrides: ConfigurationOverrides
+
+    @Flag(help: "Write them to the run folder, unless its run has begun.")
+    var store = false
+
+    @Flag(help: "Choose again even then.")
+    var fresh = false
+
+    /// The content of `choices.json`.
+    private struct Record: Codable {
+        let minutes: Double
+        let studentUpdates: Int
+        let secondsPerStudentUpdate: Double
+    }
+
+    func run() throws { try WorkerAnswer.print(choose) }
+
+    private func choose() throws -> ChosenRun {
+        let minutes = budget.minutes ?? 10
+        func holdsRun(_ layout: RunFolderLayout) -> Bool {
+            FileManager.default.fileExists(atPath: layout.configuration)
+        }
+        if holdsRun(RunFolderLayout(source)) {
+            guard store, !fresh else {
+                throw CommandFailure(.usage, "\(source) is a run; to choose again, name its data")
+            }
+            return try continuation(of: RunFolderLayout(source), minutes: minutes, overrides: [])
+        }
+        let layout = RunFolderLayout(try Recipe.draft(source: source, overrides: overrides.assignments).run.folder)
+        if store, !fresh, holdsRun(layout) {
+            // The run refuses other data.
+            return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
+        }
+        if store { try RunLock.checkIsFree(path: layout.lock) }
+        let recipe = try Recipe(
+            source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)
+        guard store else { return ChosenRun(configuration: recipe.yaml, notes: []) }
+        let record = Record(
+            minutes: minutes, studentUpdates: recipe.run.distil.studentUpdates,
+            secondsPerStudentUpdate: recipe.pace.distil)
+        try DurableFolder.create(layout.path)
+        try AtomicFile.write(recipe.yaml, to: layout.choices)
+        try AtomicFile.write([UInt8](JSONEncoder().encode(record)), to: layout.budget)
+        return ChosenRun(configuration: layout.choices, notes: recipe.notes + ["\(layout.choices) has these choices"])
+    }
+
+    /// The run in a folder goes on. Minutes beyond those of its first start go to the student.
+    private func continuation(of layout: RunFolderLayout, minutes: Double, overrides: [String]) throws -> ChosenRun {
+        let cure = "set another run.folder, or start over with --fresh"
+        guard let json = FileManager.default.contents(atPath: layout.budget),
+            let record = try? JSONDecoder().decode(Record.self, from: json)
+        else {
+            throw CommandFailure(
+                .runFolderUnusable,
+                "the run in \(layout.path) began without --minutes: continue it with dmd2 run \(layout.path), \(cure)")
+        }
+        let recorded = try RunConfiguration.loadRecorded(inRunFolder: layout.path).distil
+        if let calls = budget.calls, calls != recorded.studentSigmas.count {
+            throw CommandFailure(
+                .runFolderUnusable,
+                "the student in \(layout.path) has \(counted(recorded.studentSigmas.count, "call")), not \(calls): \(cure)"
+            )
+        }
+        guard minutes > record.minutes else {
+            let note =
+                "the run in \(layout.path) goes on as it began, with \(NumberText.figure(record.minutes)) minutes"
+            return ChosenRun(
+                configuration: layout.path, overrides: overrides, notes: minutes < record.minutes ? [note] : [])
+        }
+        let updates =
+            record.studentUpdates + Rules.steps(in: 60 * (minutes - record.minutes), record.secondsPerStudentUpdate)
+        return ChosenRun(
+            configuration: layout.path, overrides: overrides + ["distil.studentUpdates=\(updates)"], notes: [])
+    }
+}

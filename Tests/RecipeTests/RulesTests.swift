@@ -1,0 +1,85 @@
+import DMDDiffusion
+import DMDKernels
+import DMDModels
+import DMDRecipe
+import DMDRuns
+import DMDTensors
+import DMDTraining
+import Testing
+
+struct RulesTests {
+    private static let tenMinutes = Budget(seconds: 600, cores: 2)
+
+    private static func network(_ sizes: [Int], count: Int = 100_000_000, _ budget: Budget = tenMinutes)
+        -> NetworkConfiguration
+    {
+        let data = NetworkConfiguration(
+            resolution: 1, imageChannels: sizes.reduce(1, *), classes: 1, conditional: false)
+        return Rules.network(data, ExampleShape(arraySizes: sizes), count: count, budget)
+    }
+
+    private static func weightCount(_ network: NetworkConfiguration) -> Int {
+        network.makeBackbone().layout.parameterCount
+    }
+
+    @Test(
+        "Examples of any shape get a network that can be built, and more time a larger one",
+        arguments: [
+            [1], [7], [200], [2, 128], [1001], [3, 17], [1, 28, 28], [73, 144], [45, 16, 9], [20, 31, 33, 2],
+        ])
+    func networks(sizes: [Int]) {
+        let (small, large) = (Self.network(sizes), Self.network(sizes, Budget(seconds: 36000, cores: 8)))
+        #expect(small.faults.isEmpty && large.faults.isEmpty)
+        #expect((small.backbone == .mlp) == ExampleShape(arraySizes: sizes).gridSizes.isEmpty)
+        #expect(Self.weightCount(large) > Self.weightCount(small))
+    }
+
+    @Test("Few examples get a small network, however long the run")
+    func fewExamples() {
+        #expect(Self.weightCount(Self.network([10], count: 3000, Budget(seconds: 36000, cores: 64))) <= 40_000)
+    }
+
+    @Test("The spectrum has the deviation of the strongest pattern, and no part in the mean")
+    func spectrum() {
+        let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2000, 101), step: 0, firstSample: 0)
+            .elements
+        // 100 numbers with a common part of deviation 0.3, and one of 0.4 of their own.
+        let found = Spectrum(
+            of: (0..<2000).map { n in (1...100).map { 5 + 0.3 * noise[101 * n] + 0.4 * noise[101 * n + $0] } })
+        #expect(abs(found.deviation - 0.5) < 0.02 && abs(found.leadingDeviation - 3.03) < 0.15, "\(found)")
+        #expect(Spectrum(of: [[1, 2], [1, 2]]) == Spectrum(deviation: 0, leadingDeviation: 0))
+    }
+
+    @Test(
+        "The student starts above the strongest pattern, and each call is matched", arguments: [0.0, 1.3, 15, 400],
+        [1, 2, 4, 8])
+    func noiseLevels(leading: Double, calls: Int) {
+        var run = RunConfiguration(name: "")
+        Rules.setNoiseLevels(&run, Spectrum(deviation: 0.5, leadingDeviation: leading), calls: calls)
+        let sigmas = run.distil.studentSigmas
+        #expect(sigmas.count == calls && sigmas == Set(sigmas).sorted(by: >) && sigmas[0] >= min(80, 1.9 * leading))
+        #expect(Double(run.network.noiseSchedule.sigma(run.distil.maxIndex)) >= sigmas.dropFirst().first ?? 0)
+        #expect((1...1000).contains(run.distil.ganMaxIndex))
+    }
+
+    @Test("The stages fill the time, and a length that is given stays", arguments: [[], ["teacher.steps"]])
+    func lengths(given: [String]) {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
+        Rules.setLengths(&run, pace, exampleCount: 1000, Self.tenMinutes, isGiven: given.contains)
+        let training =
+            Double(run.teacher.steps) * 0.02 + Double(run.imitate.steps) * 0.03 + Double(run.distil.studentUpdates)
+            * 0.1
+        #expect((540...580).contains(training), "\(training)")
+        #expect((run.teacher.steps == 1500) == !given.isEmpty)
+    }
+
+    @Test("A recipe gives defaults, and a key wins over them")
+    func presets() throws {
+        let paper = try RunConfiguration.parse(
+            yaml: "run: {name: a}\ndistil: {recipe: paper, ratio: 2}", fileName: "a.yaml"
+        ).distil
+        #expect(paper.ratio == 2 && paper.criticLevels == .all && paper.studentSigmas == [80])
+        #expect(paper.studentLearningRate == 2e-6 && paper.ganWeight == 3e-3 && !paper.criticKnowsCall)
+    }
+}
