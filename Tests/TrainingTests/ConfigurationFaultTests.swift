@@ -154,7 +154,7 @@ struct ConfigurationFaultTests {
             ("teacher: {learningRate: nan}", "\"nan\" is not a number"),
             ("distil: {studentSigmas: high}", "\"high\" is not a list of numbers; use [2.5]"),
             ("distil: {regressionDistance: lpips}", "\"lpips\" is not mse or features"),
-            ("evaluate: {student: best}", "\"best\" is not average, raw or a decay; use average"),
+            ("evaluate: {student: last}", "\"last\" is not average, best, raw or a decay; use average"),
             ("distil: {studentInput: real}", "\"real\" is not backwardSimulation or noisedData"),
             ("network: {channelMultipliers: }", "nothing is not a list of whole numbers; use [1, 4]"),
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
@@ -178,7 +178,7 @@ struct ConfigurationFaultTests {
             ("distil: {ration: 5}", "distil.ration: unknown key; did you mean distil.ratio?"),
             ("distill: {ratio: 5}", "distill.ratio: unknown key; did you mean distil.ratio?"),
             ("distil: {criticlearningRate: 1}", "unknown key; did you mean distil.criticLearningRate?"),
-            ("distil: {momentum: 5}", "distil.momentum: unknown key; distil has teacher, studentUpdates"),
+            ("distil: {momentum: 5}", "distil.momentum: unknown key; distil has recipe, teacher, studentUpdates"),
             ("optimiser: {name: sgd}", "optimiser.name: unknown section; there are run, launch, coordinator, "),
         ])
     func unknownKey(yaml: String, fault: String) {

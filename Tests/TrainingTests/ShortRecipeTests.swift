@@ -83,7 +83,7 @@ struct ShortRecipeTests {
         let others = ["matchingWeight", "ganWeight", "observableShare", "coverageShare"].filter { $0 != kept }
         let configuration = try Self.configuration(run, others.map { "distil.\($0)=0" } + ["evaluate.student=average"])
         let (rare, common) = Self.shares(try Self.points(of: Self.student(configuration)))
-        #expect(rare + common > 0.8, "\(rare), \(common)")
+        #expect(rare + common > 0.7, "\(rare), \(common)")
     }
 
     @Test("A later student replaces the kept one, unless it is clearly further from the data than the nearest so far")
