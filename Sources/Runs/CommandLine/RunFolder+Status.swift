@@ -11,10 +11,11 @@ extension RunFolder {
         return CommandFailure(.unavailable, "\(path): \(problem)")
     }
 
-    /// Sends a request to the run's coordinator and returns its answer.
+    /// Sends a request to the run's coordinator and returns its answer. One that changes the run is written to the
+    /// journal first, which takes seconds on a busy machine.
     ///
     /// Throws: a `CommandFailure` if no coordinator lives or it refuses, a `MessagingError` if it does not answer.
-    package func ask(_ request: ControlRequest, timeoutMilliseconds: Int = 2000) throws -> ControlReply {
+    package func ask(_ request: ControlRequest, timeoutMilliseconds: Int = 10_000) throws -> ControlReply {
         guard let coordinator = liveCoordinator else { throw noCoordinator }
         try checkIsReachable(coordinator)
         let client = try ControlClient(connectingTo: coordinator.endpoint, keys: coordinator.keys(for: request))
