@@ -48,7 +48,7 @@ package enum RunEvent: Codable, Equatable, Sendable {
     case collapsed(stage: String, step: Int, cause: String, lastSoundStep: Int, studentUpdates: Int?)
     /// The newest checkpoint is now that of `toStep`. `withdrawn` lists the steps of those that were set aside.
     case rolledBack(stage: String, toStep: Int, withdrawn: String)
-    /// The stage goes on from there with lower learning rates, for the `setbacks`th time.
+    /// The stage goes on from there with lower learning rates, for the `setbacks`th time. 0: it begins anew, at the configured ones.
     case ratesLowered(stage: String, setbacks: Int)
     /// The student has become unhealthy, or is no longer unhealthy.
     case health(stage: String, step: Int, grade: StudentHealth.Grade, verdict: String)

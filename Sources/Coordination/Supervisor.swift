@@ -284,7 +284,7 @@ package struct Supervisor: Sendable {
     ) -> [Effect] {
         if let collapse { return end(.collapsed, collapse) }
         if let reason = setback.take() {
-            guard stopCause == nil else { return end(.stoppedResumable, reason) }
+            if let stopCause { return end(stopCause == .command ? .done : .stoppedResumable, reason) }
             (lastCause, finishedAt, state) = (reason, nil, .backingOff(until: now))
             return launch(at: now)
         }

@@ -11,6 +11,8 @@ package protocol ExampleSource: Sendable {
     var captions: [String] { get }
     /// False for a list of captions without images. The examples' pixels are then zeros.
     var hasImages: Bool { get }
+    /// The deviation of the numbers if they have been standardised to the mean 0, as arrays are; otherwise nil.
+    var standardisedDeviation: Float? { get }
     var count: Int { get }
     /// What the survey of a path with pictures found; nil for other data.
     var survey: PictureSurvey? { get }
@@ -26,6 +28,7 @@ package protocol ExampleSource: Sendable {
 extension ExampleSource {
     package var captions: [String] { [String](repeating: "", count: count) }
     package var hasImages: Bool { true }
+    package var standardisedDeviation: Float? { nil }
     package var survey: PictureSurvey? { nil }
 
     /// The number of values in one image.

@@ -151,7 +151,7 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradien
             }
             sum += Double(rowSum)
         }
-        let pulled = Variable(product(inverses, others, transposed: false))
+        let pulled = Variable(product(inverses, others))
         return (sum, blend(Variable(generated), totals, pulled, totals.map { _ in -1 }))
     }
     let (between, within) = (distances(to: real, areOwn: false), distances(to: generated, areOwn: true))

@@ -80,6 +80,11 @@ func positionalWaves(
     return noiseWaves(of: numbers, waves: half, order: order) { Double($0) * frequencies[$1] }
 }
 
+extension NetworkConfiguration {
+    /// Brings c_noise to the range that it has with EDM's preconditioning, which ``slowWaves(_:channels:)`` are made for.
+    var slowWaveScale: Float { prediction == .edm ? 1 : 2.6 / Float(NoiseSchedule.levels) }
+}
+
 /// Cosines and sines of EDM's c_noise times frequencies from 1 to 16, evenly spaced in their logarithm, `[N, C]`.
 ///
 /// c_noise spans 2.6 over all noise levels. So the slowest wave makes less than half a turn, and the fastest six turns.

@@ -15,30 +15,42 @@ extension Pace {
     /// What an update takes besides its arithmetic: metrics, reports, and meeting the other ranks.
     private static let updateSeconds = 8e-4
     /// Reading a batch.
-    private static let secondsPerExample = 8e-6, secondsPerNumber = 4e-9
-    /// Ranks share caches and memory, and each step waits for the slowest.
-    private static let crowding = 1.1
+    private static let secondsPerExample = 5e-6, secondsPerNumber = 4e-9
+    /// Three networks with their optimisers and gradients.
+    private static let bytesPerWeight = 80
 
-    /// Times the stages of a run as rank 0 takes them, on random data, for about a third of a second each.
+    /// Times the stages of a run on random data, for about `secondsEach`.
     ///
-    /// Sums between ranks are not measured but forecast, for a link of 10 Gbit/s.
-    package init(measuring run: RunConfiguration) throws {
-        self.init()
+    /// A thread stands for each rank of this machine, as far as memory allows: cores share caches, hyper-threads also arithmetic,
+    /// and each step waits for the slowest. Sums between ranks are not measured but forecast, for a link of 10 Gbit/s.
+    package init(measuring run: RunConfiguration, secondsEach: Double) throws {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
+        let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
+        let bytes = Self.bytesPerWeight * Denoiser(run.network).layout.parameterCount
+        let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
+        self = try InProcessCommunicator.run(rankCount: threads) {
+            try Pace(run, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
+        }[0]
+        let data = try DataForecast(run)
+        let pairs = StagePlan(run).contains(.pairs) ? run.distil.pairs * run.pairSampler.networkCalls : 0
+        fixed =
+            Self.startAndEndSeconds + data.preparationSeconds / Double(run.launch.ranks) + data.comparisonSeconds
+            + Double(pairs) * call + Double(run.distil.criticWarmupUpdates) * distil
+    }
+
+    /// All but `fixed`, with the work of rank 0.
+    private init(_ run: RunConfiguration, ranksPerNode: Int, _ stopwatch: Stopwatch) throws {
+        self.init()
         let (ranks, plan, benchmark) = (run.launch.ranks, StagePlan(run), CycleBenchmark(run, cycles: 1))
         let (factory, images) = (StageFactory(run, of: ranks), benchmark.images)
         let connection = Interconnect(
-            ranksPerNode: max(1, ThisMachine.coreCount / run.launch.threadsPerRank), linkBytesPerSecond: 1.25e9,
-            latencySeconds: 2e-5, memoryBytesPerSecond: 2e10)
-        let slowdown =
-            (ranks > 1 ? Self.crowding : 1)
-            * (run.launch.findsHosts()
-                ? 1 : max(1, Double(run.launch.threadsOfAllRanks) / Double(ThisMachine.coreCount)))
+            ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5, memoryBytesPerSecond: 2e10)
+        let slowdown = run.launch.findsHosts() ? 1 : max(1, Double(ranks) / Double(ranksPerNode))
         func seconds(of stage: some TrainingStage, _ kind: StepKind) throws -> Double {
             let own = (stage.microbatches + ranks - 1) / ranks
             let updated = stage.updates(of: kind)
             let gradients = stage.networks.map { Tensor(repeating: 0, Shape($0.optimizer.weights.layout.elementCount)) }
-            let computing = try Self.usualSeconds {
+            let computing = try stopwatch.meanSeconds {
                 for index in updated {
                     for microbatch in 0..<own {
                         _ = try stage.accumulate(
@@ -51,7 +63,7 @@ extension Pace {
                 stage.endStep()
             }
             let reading =
-                Double(own * stage.batch / stage.microbatches)
+                Double(stage.readsEachBatch ? own * stage.batch / stage.microbatches : 0)
                 * (Self.secondsPerExample + Self.secondsPerNumber * Double(images.source.elementCount))
             return updated.reduce(slowdown * (computing + reading)) { sum, index in
                 sum + Self.updateSeconds
@@ -63,10 +75,10 @@ extension Pace {
         }
         let trained = try benchmark.teacherWeights(factory.denoiser)
         let (examples, condition) = try images.batch(first: 0, count: run.evaluate.batch)
-        func perExample(_ body: () -> Void) -> Double {
-            Self.usualSeconds(body) * slowdown / Double(condition.count * ranks)
+        func perExample(_ body: () -> Void) throws -> Double {
+            try stopwatch.meanSeconds(body) * slowdown / Double(condition.count * ranks)
         }
-        call = perExample {
+        call = try perExample {
             _ = factory.denoiser(
                 Variable(examples), sigma: condition.labels.map { _ in 1 }, condition: condition, .frozen(trained))
         }
@@ -74,7 +86,7 @@ extension Pace {
         if plan.contains(.classifier) {
             let stage = factory.classifier(images)
             classifier = try seconds(of: stage, .single)
-            judgement = perExample { _ = stage.classifier.describe(examples, stage.networks[0].optimizer.weights) }
+            judgement = try perExample { _ = stage.classifier.describe(examples, stage.networks[0].optimizer.weights) }
         }
         if plan.contains(.imitate) {
             // Only the first of the timed steps makes pairs, and the others use them again.
@@ -89,22 +101,27 @@ extension Pace {
         if run.distil.ratio.typical > 1 {
             distil += Double(run.distil.ratio.typical - 1) * (try seconds(of: distillation, .criticOnly))
         }
-        let data = try DataForecast(run)
-        let pairs = plan.contains(.pairs) ? run.distil.pairs * run.pairSampler.networkCalls : 0
-        fixed =
-            Self.startAndEndSeconds + data.preparationSeconds / Double(ranks) + data.comparisonSeconds
-            + Double(pairs) * call + Double(run.distil.criticWarmupUpdates) * distil
     }
+}
 
-    /// The median time of a computation, after one that makes its kernels.
-    private static func usualSeconds(_ body: () throws -> Void) rethrows -> Double {
+/// Times what all ranks do at once.
+private struct Stopwatch {
+    let ranks: any Communicator
+    let seconds: Double
+
+    /// The mean time of the slowest rank, after a round that makes the kernels. Collective.
+    func meanSeconds(_ body: () throws -> Void) throws -> Double {
         try body()
-        var times: [Double] = []
+        try ranks.barrier()
+        var (total, rounds) = (0.0, 0.0)
         repeat {
+            var times = [Float](repeating: 0, count: ranks.size)
             let start = monotonicSeconds()
             try body()
-            times.append(monotonicSeconds() - start)
-        } while times.reduce(0, +) < 0.3 || times.count < 3 && times.reduce(0, +) < 3
-        return times.sorted()[times.count / 2]
+            times[ranks.rank] = Float(monotonicSeconds() - start)
+            try times.withUnsafeMutableBufferPointer { try ranks.allReduceSum($0) }
+            (total, rounds) = (total + Double(times.max() ?? 0), rounds + 1)
+        } while total < seconds
+        return total / rounds
     }
 }

@@ -19,6 +19,11 @@ package struct Recipe {
     private let given: RunConfiguration, givenKeys: Set<String>
     private let budget: Budget
 
+    /// Each start reads them from the files.
+    private static let keysFromArrays = [
+        "data.resolution", "data.imageChannels", "data.classes", "network.conditional",
+    ]
+
     /// The keys that do not depend on what the data hold: the run is named after them, and has a rank for each core.
     ///
     /// Throws: if an override is wrong.
@@ -80,7 +85,7 @@ package struct Recipe {
 
         // The run opens and surveys the data again, twice.
         let surveySeconds = monotonicSeconds() - start
-        pace = try Pace(measuring: run)
+        pace = try Pace(measuring: run, secondsEach: min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
         apply { [pace, budget, givenKeys] in
             Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
@@ -91,6 +96,7 @@ package struct Recipe {
     /// The configuration as a file, with the notes as its comment. It has only the keys that are special.
     package var yaml: String {
         let keys = run.specialKeys(beside: ["run.name", "run.defaults", "data.source", "distil.recipe"])
+            .filter { !(run.kind is ArrayKind && Self.keysFromArrays.contains($0.name)) }
         return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys)
     }
 
@@ -143,10 +149,13 @@ package struct Recipe {
         run.network.backbone = .grid
         try ArrayKind.readFiles(into: &run)
         let shape = run.data.transform.dividesEnergy ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
-        apply {
-            $0.data.whitening = $0.data.transform.dividesEnergy || $0.teacher.isGiven ? 0 : Rules.whitening(of: shape)
-        }
-        return (shape, try run.kind.open().count)
+        let examples = try run.kind.open()
+        let count = min(examples.count, 100, max(8, (1 << 20) / shape.count))
+        let values = try examples.examples((0..<count).map { $0 * examples.count / count }).pixels
+        let whitening = Rules.whitening(
+            of: shape, shareOfZeros: Double(values.count { $0 == 0 }) / Double(values.count))
+        apply { $0.data.whitening = $0.data.transform.dividesEnergy || $0.teacher.isGiven ? 0 : whitening }
+        return (shape, examples.count)
     }
 
     private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {

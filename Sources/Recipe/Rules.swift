@@ -48,8 +48,10 @@ package enum Rules {
     }
 
     /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in
-    /// the noise that full whitening raises.
-    package static func whitening(of shape: ExampleShape) -> Double { shape.gridSizes.isEmpty ? 1 : 0.6 }
+    /// the noise that full whitening raises. It also turns empty regions into ripples, which a network must then draw exactly.
+    package static func whitening(of shape: ExampleShape, shareOfZeros: Double) -> Double {
+        shape.gridSizes.isEmpty ? 1 : (60 * (1 - shareOfZeros)).rounded() / 100
+    }
 
     // MARK: - Network
 
@@ -59,7 +61,7 @@ package enum Rules {
         -> NetworkConfiguration
     {
         let isRow = shape.gridSizes.isEmpty
-        let mostOperations = (isRow ? 6e5 : 2.6e7) * budget.scale.squareRoot()
+        let mostOperations = (isRow ? 6e5 : 3.8e7) * budget.scale.squareRoot()
         let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
         let candidates = (0..<16).lazy.map { size in
             isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
@@ -79,14 +81,14 @@ package enum Rules {
         return network
     }
 
-    /// Patches leave so many cells that the finest level can still have some dozen channels. Levels follow until a few cells see
-    /// the whole example.
+    /// Patches are as small as a narrow first level can afford, because single numbers decide whether an edge is sharp and a plain
+    /// is flat. Levels follow until a few cells see the whole example.
     private static func grid(_ data: NetworkConfiguration, _ shape: ExampleShape, size: Int, mostOperations: Double)
         -> NetworkConfiguration
     {
         var patch = zip(shape.sizes, shape.areChannels).map { $1 ? $0 : 1 }
         func cells() -> [Int] { zip(shape.sizes, patch).map { ($0 + $1 - 1) / $1 } }
-        let (mostCells, fewestNumbers) = (max(256, Int(mostOperations / 1e5)), shape.gridSizes.count == 1 ? 8 : 1)
+        let (mostCells, fewestNumbers) = (max(1024, Int(mostOperations / 3e4)), shape.gridSizes.count == 1 ? 8 : 1)
         while cells().reduce(1, *) > mostCells || patch.reduce(1, *) < fewestNumbers && cells().reduce(1, *) > 16 {
             let longest = cells().max() ?? 1
             // Axes of about one length keep patches of one size.
@@ -107,7 +109,9 @@ package enum Rules {
         network.patch = data.resolution == 1 ? patch : Array(patch.prefix(2))
         (network.channels, network.blocks) = (16 << max(0, (size - 3) / 2), size < 2 ? 1 : 2)
         // A single level is as wide as a coarsest one.
-        network.channelMultipliers = (0..<levels).map { widths[min(2, $0 + max(0, 3 - levels))] }
+        let narrow = 4 * cells().reduce(1, *) > mostCells ? [max(1, widths[0] / 2)] : []
+        let others = levels - narrow.count
+        network.channelMultipliers = narrow + (0..<others).map { widths[min(2, $0 + max(0, 3 - others))] }
         network.channelMultiplierEmbedding = widths[1]
         return network
     }
@@ -176,7 +180,7 @@ package enum Rules {
     // MARK: - Time
 
     /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
-    private static let teacherShare = 0.2, imitationShare = 0.12, classifierShare = 0.05
+    private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
     /// The share of all time in which the evaluation draws.
     private static let drawingShare = 0.04
 
@@ -220,5 +224,5 @@ package enum Rules {
     }
 
     /// To two digits, so that people can read and type it.
-    static func rounded(_ number: Double) -> Double { Double(String(format: "%.2g", number)) ?? number }
+    package static func rounded(_ number: Double) -> Double { Double(String(format: "%.2g", number)) ?? number }
 }

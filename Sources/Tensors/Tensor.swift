@@ -145,3 +145,12 @@ package struct Shape: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "[" + list.map(String.init).joined(separator: ", ") + "]" }
 }
+
+/// The matrix product a b, or a bᵀ, outside of any tape.
+package func product(_ a: Tensor, _ b: Tensor, transposed: Bool = false) -> Tensor {
+    let result = Tensor(uninitialized: Shape(a.shape[0], b.shape[transposed ? 0 : 1]))
+    MatrixProduct.multiply(
+        a.pointer, b.pointer, transposedB: transposed, into: result.pointer, rows: a.shape[0], inner: a.shape[1],
+        columns: result.shape[1])
+    return result
+}

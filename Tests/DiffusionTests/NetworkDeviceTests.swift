@@ -73,10 +73,14 @@ struct NetworkDeviceTests {
     }
 
     /// The first weights after some updates, of both the network and its moving average.
-    private func trained(_ denoiser: Denoiser, on device: NetworkDevice?) -> [(name: String, Tensor)] {
+    private func trained(_ denoiser: Denoiser, _ matrices: MatrixOptimizer, on device: NetworkDevice?) -> [(
+        name: String, Tensor
+    )] {
         let weights = NetworkWeights(denoiser.layout, seed: 1)
         weights.device = device
-        let optimizer = NetworkOptimizer(weights, AdamWConfiguration(), keepsAverage: true, furtherDecays: [0.5])
+        var settings = AdamWConfiguration()
+        settings.matrices = matrices
+        let optimizer = NetworkOptimizer(weights, settings, keepsAverage: true, furtherDecays: [0.5])
         let gradient = ParameterValues(Tensor(uninitialized: weights.values.shape))
         for step in 0..<3 {
             func accumulate(_ gradient: Tensor) {
@@ -102,12 +106,16 @@ struct NetworkDeviceTests {
         ]
     }
 
-    @Test("Weights, averages and moments that stay on the device agree with ours after some updates")
-    func training() throws {
+    @Test(
+        "Weights, averages and moments that stay on the device agree with ours after some updates",
+        arguments: MatrixOptimizer.allCases)
+    func training(matrices: MatrixOptimizer) throws {
         let denoiser = Denoiser(NetworkConfiguration())
         let device = NetworkDevice(try Self.device.get())
         let start = NetworkWeights(denoiser.layout, seed: 1).values.elements
-        for ((name, actual), (_, expected)) in zip(trained(denoiser, on: device), trained(denoiser, on: nil)) {
+        for ((name, actual), (_, expected)) in zip(
+            trained(denoiser, matrices, on: device), trained(denoiser, matrices, on: nil))
+        {
             // The way that the numbers have gone, and how far the two ends are apart.
             let origin = name.hasSuffix("moment") ? start.map { _ in 0 } : start
             func length(_ values: some Sequence<Float>) -> Float { values.reduce(0) { $0 + $1 * $1 }.squareRoot() }

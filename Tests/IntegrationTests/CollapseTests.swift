@@ -24,6 +24,12 @@ extension ProgramTests {
             let setbacks = try journal.events().count { $0.kind == "rates_lowered" }
             #expect(try journal.launches().count == 1 + setbacks)
             #expect(try journal.history().setbacks == ["distil": setbacks])
+
+            // The student of a longer teacher begins at the configured rates.
+            let longer = try await sandbox.run(
+                "dmd2", ["run", sandbox.runFolder, "--until", "teacher", "--set", "teacher.steps=45"])
+            #expect(longer.exitCode == 0, "\(longer)")
+            #expect(try LiveRun(folder: sandbox.runFolder).journal().history().setbacks.isEmpty)
         }
 
         @Test("Without setbacks, they end the run with 94 and its cause, back at its last good state")

@@ -68,6 +68,34 @@ extension ProgramTests {
             #expect(try LiveRun(folder: sandbox.path("run4")).journal().launches().count == 2)
         }
 
+        @Test("What the imitation has used cannot change any more")
+        func boundKeys() async throws {
+            let sandbox = try Sandbox()
+            let run = ["run", sandbox.configuration, "--until", "imitate", "--set", "imitate.steps=2"]
+            #expect(try await sandbox.run("dmd2", run).exitCode == 0)
+            #expect(try await sandbox.run("dmd2", run + ["--set", "distil.beta1=0.3"]).exitCode == 0)
+            let refused = try await sandbox.run("dmd2", run + ["--set", "distil.optimizer=muon"])
+            #expect(refused.exitCode != 0 && refused.errors.contains("distil.optimizer"), "\(refused)")
+        }
+
+        @Test("With a given teacher, its network is taken, and the student gets the minutes")
+        func givenTeacher() async throws {
+            let sandbox = try Sandbox()
+            try Self.writeSeries(to: sandbox.path("series.npz"))
+            let run = ["run", "series.npz", "--minutes", "0.1"]
+            for command in [
+                run + ["--until", "teacher", "--set", "network.blocks=3"],
+                ["checkpoint", "export", "runs/series", "--role", "teacher", "--output", "teacher.safetensors"],
+                run + ["--set", "teacher.weights=teacher.safetensors", "--set", "run.folder=student"],
+            ] {
+                let outcome = try await sandbox.run("dmd2", command)
+                try #require(outcome.exitCode == 0, "\(outcome)")
+            }
+            let layout = RunFolderLayout(sandbox.path("student"))
+            #expect(layout.savedUpdates(of: .teacher) == 0 && layout.savedUpdates(of: .distil) > 0)
+            #expect(try String(contentsOfFile: layout.configuration, encoding: .utf8).contains("blocks: 3"))
+        }
+
         @Test("A folder of pictures gets its size, colours and captions")
         func pictures() async throws {
             let sandbox = try Sandbox()

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDKernels
 import DMDTensors
+import Foundation
 import Testing
 
 @testable import DMDModels
@@ -72,6 +73,18 @@ struct GridNetworkTests {
     func shapes(sizes: [Int], grid: [Int]) {
         let shape = ExampleShape(arraySizes: sizes)
         #expect(shape.gridSizes == grid && shape.channelPlaces.flatMap(\.self).sorted() == Array(0..<shape.count))
+    }
+
+    @Test("Observables overlook errors below the resolution of the data")
+    func resolution() {
+        let series = (0..<128).map { (2 * sin(Float($0) / 20)).rounded() / 4 }
+        let grainy = zip(series, Self.normal(Shape(1, 128), seed: 1).elements).map { $0 + 0.01 * $1 }
+        func change(sample: [[Float]]) -> Float {
+            let observables = ShapeObservables(Self.network([2, 64], patch: []), sample: sample)
+            return zip(observables.observe(series).values, observables.observe(grainy).values).map { abs($0 - $1) }
+                .max() ?? 0
+        }
+        #expect(change(sample: [series]) < 0.3 && change(sample: []) > 1)
     }
 
     @Test("The gradient of observables is that of finite differences", arguments: [[2, 40], [9, 12], [4, 5, 6, 2]])

@@ -82,4 +82,9 @@ struct RulesTests {
         #expect(paper.ratio == 2 && paper.criticLevels == .all && paper.studentSigmas == [80])
         #expect(paper.studentLearningRate == 2e-6 && paper.ganWeight == 3e-3 && !paper.criticKnowsCall)
     }
+
+    @Test(
+        "A chosen number has the two digits that a person types",
+        arguments: [(0.7983, 0.80), (0.04, 0.04), (0.000_123_4, 0.000_12), (1.26, 1.3), (123, 120), (9.96, 10)])
+    func rounding(number: Double, typed: Double) { #expect(Rules.rounded(number) == typed) }
 }

@@ -92,7 +92,7 @@ struct ShortRecipeTests {
         let factory = StageFactory(configuration)
         let stage = try factory.distillation(
             of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
-        let kept = [1.0, 1.2, 1.4, 0.5, 0.9].enumerated().map { update, distance in
+        let kept = [1.0, 1.7, 1.9, 0.5, 1.1].enumerated().map { update, distance in
             stage.networks[0].optimizer.updateCount = update
             stage.average.onHost.pointer[0] = Float(update)
             #expect(

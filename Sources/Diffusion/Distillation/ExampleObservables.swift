@@ -1,4 +1,3 @@
-import DMDKernels
 package import DMDTensors
 import Glibc
 
@@ -153,7 +152,9 @@ package struct ObservableDraws {
 
     /// Real rows cost little, and more of them make both losses less noisy.
     private static let fewestReal = 64
-    private static let noiseDeviation: Float = 0.05
+
+    /// The more numbers a row has, the sooner the discriminator finds one that tells all, and teaches nothing else.
+    private static func noiseDeviation(width: Int) -> Float { min(0.3, 0.006 * Float(width)) }
 
     package init(_ observables: RealObservables, count: Int, seed: UInt64, step: Int, firstSample: Int) {
         let (realCount, width, all) = (max(count, Self.fewestReal), observables.width, observables.rows)
@@ -166,7 +167,7 @@ package struct ObservableDraws {
         func noise(_ count: Int, draw: Int) -> Tensor {
             let unit = RandomStream(seed: seed, purpose: .observableNoise, draw: draw)
                 .normal(Shape(1, count * width), step: step, firstSample: firstSample)
-            return scale(Variable(unit.reshaped(Shape(count, width))), by: Self.noiseDeviation).value
+            return scale(Variable(unit.reshaped(Shape(count, width))), by: Self.noiseDeviation(width: width)).value
         }
         (realNoise, generatedNoise) = (noise(realCount, draw: 0), noise(count, draw: 1))
     }
@@ -190,13 +191,4 @@ struct ObservableHead: Sendable {
         let weights = weights.ofOwnLayers
         return output(silu(second(silu(first(add(rows, Variable(noise)), weights)), weights)), weights)
     }
-}
-
-/// a b, or a bᵀ.
-func product(_ a: Tensor, _ b: Tensor, transposed: Bool) -> Tensor {
-    let result = Tensor(uninitialized: Shape(a.shape[0], b.shape[transposed ? 0 : 1]))
-    MatrixProduct.multiply(
-        a.pointer, b.pointer, transposedB: transposed, into: result.pointer, rows: a.shape[0], inner: a.shape[1],
-        columns: result.shape[1])
-    return result
 }

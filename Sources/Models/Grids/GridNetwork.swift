@@ -15,7 +15,6 @@ struct GridNetwork: Backbone {
     let features: [Feature]
     var embeddingChannels: Int { map.channels }
 
-    /// Brings c_noise to the range that it has with EDM's preconditioning.
     private let timeScale: Float
     private let waveCount: Int
     private let patches: Selection, values: Selection
@@ -104,7 +103,7 @@ struct GridNetwork: Backbone {
             return Level(lattice, channels: channels)
         }
         (self.levels, waveCount) = (levels, configuration.channels)
-        timeScale = configuration.prediction == .edm ? 1 : 2.6 / Float(NoiseSchedule.levels)
+        timeScale = configuration.slowWaveScale
         features = [Feature(channels: 2 * configuration.levelChannels.reduce(0, +), resolution: 1)]
         patches = Selection(grid.readPlaces, of: grid.valueCount)
         values = Selection(grid.writtenPlaces, of: grid.tokenCount * grid.writtenCount)

@@ -6,8 +6,8 @@ package struct ShapeObservables: ExampleObservables {
     /// From the networks' numbers to what people get, in units of its deviation. The gradient takes the opposite way.
     package typealias Decoding = @Sendable ([Float]) -> Observation
 
-    /// Nil for a row.
-    private let functions: StructureFunctions?
+    /// One for each channel; none for a row.
+    private let functions: [StructureFunctions]
     private let sizes: [Int]
     /// The places of each channel's numbers.
     private let channels: [[Int]]
@@ -16,21 +16,24 @@ package struct ShapeObservables: ExampleObservables {
     private static let mostChannels = 8
 
     /// Numbers before the array, such as the energies of a shower's layers, are left out. `decoding` is nil if people get the
-    /// networks' numbers.
-    package init(_ network: NetworkConfiguration, decoding: Decoding? = nil) {
+    /// networks' numbers. `sample` has a few real examples.
+    package init(_ network: NetworkConfiguration, decoding: Decoding? = nil, sample: [[Float]] = []) {
         let shape = network.exampleShape
         let first = network.resolution * network.resolution * network.imageChannels - shape.count
         (sizes, self.decoding) = (shape.gridSizes, decoding)
-        functions = sizes.isEmpty ? nil : StructureFunctions(sizes: sizes)
         channels = shape.channelPlaces.prefix(Self.mostChannels).map { $0.map { first + $0 } }
+        let decoded = sample.map { decoding?($0).values ?? $0 }
+        functions = (sizes.isEmpty ? [] : channels).map { places in
+            StructureFunctions(sizes: shape.gridSizes, sample: decoded.map { values in places.map { values[$0] } })
+        }
     }
 
     package func observe(_ example: [Float]) -> Observation {
-        guard let functions else { return Observation(example) { $0 } }
+        guard !functions.isEmpty else { return Observation(example) { $0 } }
         let decoded = decoding?(example) ?? Observation(example) { $0 }
         var record = StructureFunctions.Record()
         let fields = channels.map { record.field($0.map { decoded.values[$0] }, sizes: sizes) }
-        let units = fields.map { functions.measure($0, &record) }
+        let units = zip(functions, fields).map { $0.measure($1, &record) }
         for (index, a) in units.enumerated() {
             for b in units[..<index] {
                 let count = Float(a.values.count)

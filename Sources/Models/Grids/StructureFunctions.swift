@@ -1,6 +1,6 @@
 import Glibc
 
-/// Statistics of one quantity on a grid, and their gradient: its level, its spread and quantiles, its coarse shape, and how much
+/// Statistics of one quantity on a grid, and their gradient: its level, its spread, quantiles and extremes, its coarse shape, and how much
 /// it varies over each distance along each axis (Kolmogorov 1941).
 ///
 /// Sizes enter as logarithms, so a flat sea floor counts as much as a mountain.
@@ -43,10 +43,16 @@ struct StructureFunctions: Sendable {
     private let blocks: [Int], blockSizes: [Float]
 
     /// The square of a difference that is too small to matter, in numbers of unit variance.
-    private static let floor: Float = 1e-5
+    private let floor: Float
     private static let quantiles: [Double] = [0, 0.03, 0.15, 0.5, 0.85, 0.97, 1]
 
-    init(sizes: [Int]) {
+    /// `sample` has some real fields. If their values lie on a grid, smaller differences than its step do not matter: a network never
+    /// hits two equal values, and a discriminator would look at nothing else.
+    init(sizes: [Int], sample: [[Float]]) {
+        let steps = sample.compactMap { zip($0, $0.dropFirst()).map { abs($0 - $1) }.filter { $0 > 1e-4 }.min() }
+            .sorted()
+        let step = steps.isEmpty ? 0 : steps[steps.count / 2]
+        floor = min(0.1, max(3e-6, step * step))
         let cuts = sizes.map { min($0, [16, 4, 2][min(sizes.count, 3) - 1]) }
         let blocks = zip(sizes, cuts).reduce([0]) { blocks, axis in
             blocks.flatMap { block in (0..<axis.0).map { block * axis.1 + $0 * axis.1 / axis.0 } }
@@ -63,6 +69,11 @@ struct StructureFunctions: Sendable {
         record.add(places.map { unit.values[$0] }) {
             for (place, slope) in zip(places, $0) { unit.gradient[place] += slope }
         }
+        // Saturation and normalisation bound the values themselves.
+        let ends = [order[0], order[order.count - 1]]
+        record.add(ends.map { field.values[$0] }) {
+            for (place, slope) in zip(ends, $0) { field.gradient[place] += slope }
+        }
         var means = blockSizes.map { _ in Float(0) }
         for (block, value) in zip(blocks, unit.values) { means[block] += value }
         record.add(zip(means, blockSizes).map(/)) { gradient in
@@ -71,11 +82,11 @@ struct StructureFunctions: Sendable {
         for (axis, size) in sizes.enumerated() {
             for lag in sequence(first: 1, next: { 2 * $0 }).prefix(while: { 4 * $0 <= size }) {
                 let first = Self.differences(of: field, axis: axis, lag: lag, &record)
-                Self.addSize(of: first, &record)
-                Self.addSize(of: Self.differences(of: first, axis: axis, lag: lag, &record), &record)
+                addSize(of: first, &record)
+                addSize(of: Self.differences(of: first, axis: axis, lag: lag, &record), &record)
                 guard lag == 1 else { continue }
-                Self.addPowerMeans(of: first, &record)
-                if axis > 0 { Self.addSize(of: Self.differences(of: first, axis: axis - 1, lag: 1, &record), &record) }
+                addPowerMeans(of: first, &record)
+                if axis > 0 { addSize(of: Self.differences(of: first, axis: axis - 1, lag: 1, &record), &record) }
             }
         }
         return unit
@@ -85,7 +96,7 @@ struct StructureFunctions: Sendable {
     private func standardised(_ field: Field, _ record: inout Record) -> Field {
         let count = Float(field.values.count)
         let mean = field.values.reduce(0, +) / count
-        let deviation = (field.values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / count + Self.floor).squareRoot()
+        let deviation = (field.values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / count + floor).squareRoot()
         let unit = record.field(field.values.map { ($0 - mean) / deviation }, sizes: sizes)
         record.add([mean, log(deviation)]) { slopes in
             let constant = (slopes[0] - unit.gradient.reduce(0, +) / deviation) / count
@@ -121,7 +132,7 @@ struct StructureFunctions: Sendable {
     }
 
     /// Adds the logarithm of the root mean square.
-    private static func addSize(of field: Field, _ record: inout Record) {
+    private func addSize(of field: Field, _ record: inout Record) {
         let (x, count) = (field.values, Float(field.values.count))
         let square = x.reduce(0) { $0 + $1 * $1 } / count + floor
         record.add([log(square) / 2]) { slopes in
@@ -132,7 +143,7 @@ struct StructureFunctions: Sendable {
 
     /// Adds the logarithms of the power means of |x| with the exponents 1/2, 1 and 4. Beside that with 2, they tell evenly rough
     /// fields from smooth ones with a few edges.
-    private static func addPowerMeans(of field: Field, _ record: inout Record) {
+    private func addPowerMeans(of field: Field, _ record: inout Record) {
         let x = field.values
         let squares = x.map { $0 * $0 + floor }
         let roots = squares.map { $0.squareRoot() }

@@ -18,7 +18,6 @@ struct DiffusionTransformer: Backbone {
     static let channelsPerHead = 32
 
     private let channels: Int, tokenCount: Int
-    /// Brings c_noise to the range that it has with EDM's preconditioning.
     private let timeScale: Float
     private let patches: Selection, values: Selection
     private let map: EmbeddingMap
@@ -35,7 +34,7 @@ struct DiffusionTransformer: Backbone {
             PatchGrid(configuration), configuration.channels, configuration.textChannels
         )
         (self.channels, tokenCount) = (channels, grid.tokenCount)
-        timeScale = configuration.prediction == .edm ? 1 : 2.6 / Float(NoiseSchedule.levels)
+        timeScale = configuration.slowWaveScale
         patches = Selection(grid.readPlaces, of: grid.valueCount)
         values = Selection(grid.writtenPlaces, of: grid.tokenCount * grid.writtenCount)
         let side = configuration.arraySizes.isEmpty && grid.counts[0] == grid.counts[1] ? grid.counts[0] : 1

@@ -147,6 +147,9 @@ extension Journal {
             try write("delete from \(table) where stage = ?", [[.text(stage)]])
         }
         try record(.rolledBack(stage: stage, toStep: 0, withdrawn: ""), launchNumber: lastLaunchNumber())
+        if try history().setbacks[stage] != nil {
+            try record(.ratesLowered(stage: stage, setbacks: 0), launchNumber: lastLaunchNumber())
+        }
     }
 
     /// The value of each column.

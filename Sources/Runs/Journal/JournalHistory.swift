@@ -14,7 +14,9 @@ extension Journal {
             lastLaunchNumber: max(try lastLaunchNumber(), loggedLaunch), ratios: try ratioSchedules(),
             reached: try completedSteps(), updates: try studentHistories(),
             time: TimeLedger(events).shifted(by: offset), checkpoints: PublishedCheckpoints(events).shifted(by: offset))
-        for case .ratesLowered(let stage, let setbacks)? in events.map(\.event) { history.setbacks[stage] = setbacks }
+        for case .ratesLowered(let stage, let setbacks)? in events.map(\.event) {
+            history.setbacks[stage] = setbacks > 0 ? setbacks : nil
+        }
         return history
     }
 

@@ -47,14 +47,13 @@ package final class NetworkOptimizer {
 
     /// Averages start at the weights. Without an `owner`, it holds everything.
     ///
-    /// Traps: if a network on a device has an owner, or Muon.
+    /// Traps: if a network on a device has an owner.
     package init(
         _ weights: NetworkWeights, _ configuration: AdamWConfiguration, keepsAverage: Bool,
         furtherDecays: [Double] = [], owner: Owner? = nil
     ) {
         precondition(owner == nil || weights.device == nil, "NetworkOptimizer: a device holds whole vectors")
         let usesMuon = configuration.matrices == .muon
-        precondition(!usesMuon || weights.device == nil, "NetworkOptimizer: a device has no Muon")
         (self.weights, self.configuration) = (weights, configuration)
         let ownership = Ownership(
             weights.layout, rankCount: owner?.rankCount ?? 1, runLength: owner?.runLength ?? Ownership.usualRunLength,
@@ -111,7 +110,8 @@ package final class NetworkOptimizer {
         gradient: ParameterValues, sumOfSquares: Double? = nil, scale: Float, learningRate: Float, averageKeep: Float
     ) -> Float {
         precondition(sumOfSquares != nil || !isShared, "NetworkOptimizer.update: a part has no norm")
-        let arithmetic = weights.arithmetic
+        // A device has no Muon, so its vectors come to the host for the update.
+        let arithmetic = configuration.matrices == .muon ? HostArithmetic() : weights.arithmetic
         let squares =
             sumOfSquares
             ?? ownership.total(ofPieces: [arithmetic.sumsOfSquares(of: gradient, in: ownership.pieces(of: 0))])

@@ -58,12 +58,6 @@ enum Muon {
         let (isWide, order) = (rows <= columns, min(rows, columns))
         let norm = OptimizerStep.sumOfSquares(matrix.pointer, count: matrix.count).squareRoot()
         let x = scale(Variable(matrix), by: Float(1 / (norm + 1e-30))).value
-        func product(_ a: Tensor, _ b: Tensor) -> Tensor {
-            let result = Tensor(uninitialized: Shape(a.shape[0], b.shape[1]))
-            MatrixProduct.multiply(
-                a.pointer, b.pointer, into: result.pointer, rows: a.shape[0], inner: a.shape[1], columns: b.shape[1])
-            return result
-        }
         var gram = Tensor(uninitialized: Shape(order, order))
         MatrixProduct.multiply(
             x.pointer, transposedA: !isWide, x.pointer, transposedB: isWide, into: gram.pointer, rows: order,

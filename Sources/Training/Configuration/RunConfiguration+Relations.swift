@@ -63,11 +63,6 @@ extension RunConfiguration {
                 $0.evaluate.student == .best && !$0.distil.keepsBest
                     ? "best needs distil.keepsBest true; use average" : nil
             },
-            ConfigurationRelation("launch.device", ["teacher.optimizer", "distil.optimizer"]) {
-                $0.launch.deviceChoice.isOwnKernels || ![$0.teacher.optimizer, $0.distil.optimizer].contains(.muon)
-                    ? nil
-                    : "\($0.launch.device) has no Muon; use cpu, or set teacher.optimizer and distil.optimizer to adamW"
-            },
             ConfigurationRelation("network.channelMultipliers", networkKeyNames + headKeys, headProblem),
             ConfigurationRelation("distil.headResolutions", networkKeyNames + headKeys, headResolutionsProblem),
             ConfigurationRelation("launch.device", networkKeyNames) {

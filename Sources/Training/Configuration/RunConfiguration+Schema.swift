@@ -125,7 +125,7 @@ extension RunConfiguration {
             binding: .stage(.teacher)),
         ConfigurationKey(
             "precision.student", \.precision.student, .any, "number format of the student's activations",
-            binding: .stage(.distil)),
+            binding: .stage(.imitate)),
         ConfigurationKey(
             "precision.critic", \.precision.critic, .any,
             "number format of the critic's activations; its discriminator always computes in float32",
@@ -183,7 +183,7 @@ extension RunConfiguration {
             "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
                 + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); with one network evaluation "
                 + "a step, DDIM, which suits flow models (ddim), or Adams-Bashforth in that angle, at the levels of "
-                + "teacher.logSigmaMean (multistep)", binding: .stage(.distil),
+                + "teacher.logSigmaMean (multistep)", binding: .stage(.imitate),
             before: "heun"),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
@@ -227,18 +227,22 @@ extension RunConfiguration {
                 + "thousands of updates (short)", before: "plain"),
         ConfigurationKey(
             "distil.teacher", \.distil.teacher, .any,
-            "score that the student matches: of the teacher network, or the exact one of mixture2d (closedForm)"),
+            "score that the student matches: of the teacher network, or the exact one of mixture2d (closedForm)",
+            binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.studentUpdates", \.distil.studentUpdates, .atLeast(1), "student updates",
             binding: .never),
-        ConfigurationKey("distil.seed", \.distil.seed, .any, "seed of the distillation; 0 = run.seed"),
+        ConfigurationKey(
+            "distil.seed", \.distil.seed, .any, "seed of the distillation; 0 = run.seed", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.prompts", \.distil.prompts, .any,
-            "text file of prompts to distil on, without images; empty = the captions of the data", files: []),
-        ConfigurationKey("distil.batch", \.distil.batch, .atLeast(1), "global batch size, in images"),
+            "text file of prompts to distil on, without images; empty = the captions of the data",
+            binding: .stage(.imitate), files: []),
+        ConfigurationKey(
+            "distil.batch", \.distil.batch, .atLeast(1), "global batch size, in images", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.microbatches", \.distil.microbatches, .powerOfTwo,
-            "microbatches per batch, shared among the ranks",
+            "microbatches per batch, shared among the ranks", binding: .stage(.imitate),
             formerly: "distil.shards"),
         ConfigurationKey(
             "distil.ratio", \.distil.ratio, .ratio, "critic updates per student update; auto = adapted during the run"),
@@ -247,7 +251,8 @@ extension RunConfiguration {
             "critic updates before the first student update"),
         ConfigurationKey(
             "distil.studentSigmas", \.distil.studentSigmas, .descending,
-            "noise level of each sampling step of the student, descending; a single one makes a one-step student"),
+            "noise level of each sampling step of the student, descending; a single one makes a one-step student",
+            binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.studentInput", \.distil.studentInput, .any,
             "training input of sampling steps after the first: the student's own samples (backwardSimulation), or "
@@ -265,7 +270,8 @@ extension RunConfiguration {
             before: "matched"),
         ConfigurationKey(
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
-            "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance"),
+            "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance",
+            binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.minIndex", \.distil.minIndex, .within(0...999),
             "lowest noise level of the distribution-matching loss, as an index of the schedule; 0 = least noise"),
@@ -281,13 +287,15 @@ extension RunConfiguration {
             before: "0.0"),
         ConfigurationKey(
             "distil.loraRank", \.distil.loraRank, .atLeast(0),
-            "LoRA rank of student and critic, as adapters on the frozen teacher; 0 = train all weights"),
+            "LoRA rank of student and critic, as adapters on the frozen teacher; 0 = train all weights",
+            binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.loraAlpha", \.distil.loraAlpha, .positive,
-            "LoRA alpha: the adapters are scaled by loraAlpha / loraRank"),
+            "LoRA alpha: the adapters are scaled by loraAlpha / loraRank", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.optimizer", \.distil.optimizer, .any,
-            "optimiser of the weight matrices of student and critic; all other weights have AdamW", before: "adamW"),
+            "optimiser of the weight matrices of student and critic; all other weights have AdamW",
+            binding: .stage(.imitate), before: "adamW"),
         ConfigurationKey(
             "distil.studentLearningRate", \.distil.studentLearningRate, .positive,
             "learning rate of the student; auto = 4e-4 for one sampling step, 2e-4 for several",
@@ -340,7 +348,7 @@ extension RunConfiguration {
             "distil.headGroups", \.distil.headGroups, .atLeast(1), "group-norm groups of the discriminator heads"),
         ConfigurationKey(
             "distil.maxGradientNorm", \.distil.maxGradientNorm, .positive,
-            "gradient-norm clipping threshold"),
+            "gradient-norm clipping threshold", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.warmupUpdates", \.distil.warmupUpdates, .atLeast(0),
             "learning-rate warm-up updates, for student and critic each"),

@@ -1,4 +1,8 @@
+import DMDDatasets
 package import DMDDiffusion
+import DMDFiles
+import DMDModels
+import DMDRuns
 package import DMDTensors
 
 /// The pairs of noise and the teacher's image that the regression loss draws from.
@@ -72,6 +76,65 @@ package struct TeacherPairs {
             }
         }
         return drawn
+    }
+}
+
+/// Makes the pairs of a run. Pair i has label i mod classes, or the caption and the numbers of the run's sample i.
+struct PairSource {
+    let identity: PairIdentity
+    /// Where the run keeps them.
+    let files: BatchFiles
+    private let teacher: FrozenTeacher, sampler: any TeacherSampler
+    private let condition: TeacherPairs.ConditionOfPairs
+
+    init(_ configuration: RunConfiguration, _ teacher: FrozenTeacher, _ examples: any ExampleSource) {
+        let (settings, network, seed) = (configuration.distil, configuration.network, configuration.run.seed)
+        let images = TrainingImages(examples, seed: seed)
+        condition =
+            network.readsCaptions || network.numberCount > 0
+            ? { try images.condition(ofSamples: $0) }
+            : { pairs in Condition(labels: pairs.map { $0 % network.classes }) }
+        var identity = PairIdentity(
+            teacher: teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
+            laterSigmas: Array(settings.studentSigmas.dropFirst()), guidance: settings.teacherGuidance,
+            captions: network.readsCaptions ? examples.captionsSHA256 : nil, seed: seed)
+        identity.sampler = configuration.teacher.sampler
+        files =
+            BatchFiles(
+                folder: RunFolderLayout(configuration.run.folder).pairs, origin: identity.metadata,
+                batch: configuration.evaluate.batch, count: settings.pairs
+            ).keepingBatch
+        (self.identity, self.teacher, sampler) = (identity, teacher, configuration.pairSampler)
+    }
+
+    private var imageSizes: [Int] { Array(teacher.denoiser.shape(1).list.dropFirst()) }
+    private var calls: Int { identity.laterSigmas.count + 1 }
+    private var joinedSizes: [Int] { [calls * imageSizes[0]] + imageSizes.dropFirst() }
+
+    /// The content of a file: see ``TeacherPairs/joined(_:)``.
+    func images(_ range: Range<Int>) throws -> Tensor {
+        var states: [Tensor] = []
+        let images = sampler.sample(
+            teacher.denoiser, teacher.weights, noise: TeacherPairs.noise(range, shape: imageSizes, seed: identity.seed),
+            condition: try condition(Array(range)), stops: identity.laterSigmas.map { Float($0) }
+        ) { states.append($0) }
+        return TeacherPairs.joined(states + [images])
+    }
+
+    /// Throws: unless all files are there, intact, and of this identity.
+    func stored() throws -> TeacherPairs { pairs(try files.readAll(joinedSizes)) }
+
+    /// The same pairs without any file.
+    func made() throws -> TeacherPairs {
+        let all = Tensor(uninitialized: Shape([files.count] + joinedSizes))
+        for range in (0..<files.fileCount).map(files.range) {
+            _ = all.samples(range).buffer.update(fromContentsOf: try images(range).elements)
+        }
+        return pairs(all)
+    }
+
+    private func pairs(_ images: Tensor) -> TeacherPairs {
+        TeacherPairs(images, calls: calls, seed: identity.seed, condition: condition)
     }
 }
 

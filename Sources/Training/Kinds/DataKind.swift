@@ -50,8 +50,9 @@ package protocol DataKind: Sendable {
     /// The transform between array values and network inputs; nil for images.
     func transform() throws(CheckpointError) -> ArrayTransform?
 
-    /// What the losses on observables compare. `examples` are those that the networks learn. By default they follow from the shape.
-    func observables(of examples: any ExampleSource) -> any ExampleObservables
+    /// What the losses on observables compare. `examples` are those that the networks learn, and `sample` has a few of them. By
+    /// default they follow from the shape.
+    func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables
 
     /// Up to `count` of the `examples` that ``open()`` returned, spread over all, in the networks' numbers. It writes nothing.
     func sample(of examples: any ExampleSource, count: Int) throws -> [[Float]]
@@ -102,8 +103,9 @@ extension DataKind {
         }
     }
     package func heldOut(beside examples: any ExampleSource) -> (any ExampleSource)? { nil }
-    package func observables(of examples: any ExampleSource) -> any ExampleObservables {
-        ShapeObservables(configuration.network, decoding: valuesAreBounded ? ShapeObservables.clipping : nil)
+    package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
+        ShapeObservables(
+            configuration.network, decoding: valuesAreBounded ? ShapeObservables.clipping : nil, sample: sample)
     }
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? { nil }

@@ -197,7 +197,7 @@ extension RunConfiguration {
     }
 
     /// Opens the captions that the student learns. Returns nil if they are those of the data.
-    func openPrompts() throws(DatasetError) -> PromptList? {
+    package func openPrompts() throws(DatasetError) -> PromptList? {
         distil.prompts.isEmpty
             ? nil : try PromptList(path: distil.prompts, side: network.resolution, channels: network.imageChannels)
     }

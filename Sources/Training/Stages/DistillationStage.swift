@@ -121,10 +121,10 @@ package final class DistillationStage: TrainingStage {
     /// The moving average of the student's weights.
     var average: OwnedValues { networks[Self.student].optimizer.average ?? networks[Self.student].optimizer.master }
 
-    /// Keeps the average as the best student, unless its distance from the data exceeds the least so far by more than chance
-    /// explains. Returns the updates of the student that is kept.
+    /// Keeps the average as the best student, unless its distance from the data exceeds the least so far by half, and by what
+    /// chance explains. Returns the updates of the student that is kept.
     func offerStudent(distance: Double, standardError: Double) -> Int {
-        if distance <= (leastDistance ?? .infinity) + 3 * standardError {
+        if distance <= 1.5 * max(0, leastDistance ?? .infinity) + 3 * standardError {
             networks[Self.student].best?.copy(from: average)
             (leastDistance, bestUpdates) = (min(distance, leastDistance ?? distance), Double(studentUpdates))
         }
@@ -170,8 +170,8 @@ package final class DistillationStage: TrainingStage {
                     weight: Float(configuration.regressionWeight), distance: regression.distance, gradient: gradient)
             }
             let (made, real): (ImageStatistics, ImageStatistics) =
-                if let arrays = images.source as? PreparedArrays {
-                    (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: arrays.sigmaData))
+                if let deviation = images.source.standardisedDeviation {
+                    (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
                 } else {
                     (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
                 }

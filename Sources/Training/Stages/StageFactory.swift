@@ -1,3 +1,5 @@
+import DMDCommunication
+import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 import DMDEvaluation
@@ -62,14 +64,34 @@ package struct StageFactory {
             evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
     }
 
+    /// The student's start, trained in this process and in memory. Nil if the run has no stage `imitate`.
+    package func imitated(_ trained: NetworkWeights, _ examples: any ExampleSource) throws -> NetworkWeights? {
+        guard configuration.imitate.steps > 0 else { return nil }
+        let steps = StageSteps(imitation(of: trained, examples), configuration.launch.reduction, SelfCommunicator())
+        for step in 0..<configuration.imitate.steps { _ = try steps.take(step, .single) }
+        return try steps.result()
+    }
+
+    /// The regression on the run's pairs, which are made in memory unless it has them. Nil if the run has no such loss, or if its
+    /// distance needs the classifier.
+    package func regression(on trained: NetworkWeights, _ examples: any ExampleSource) throws
+        -> DistillationStage.Regression?
+    {
+        let settings = configuration.distil
+        guard settings.regressionWeight > 0, settings.regressionDistance == .mse else { return nil }
+        let source = PairSource(configuration, FrozenTeacher(settings, denoiser: denoiser, trained: trained), examples)
+        return .init(pairs: try (try? source.stored()) ?? source.made(), distance: meanSquaredDistance)
+    }
+
     private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100
 
     private func realObservables(_ images: TrainingImages) throws -> RealObservables {
         let (network, size) = (configuration.network, images.source.elementCount)
         let count = min(Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size))
         let (examples, condition) = try images.sample(mostValues: count * size).batch
+        let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(
-            configuration.kind.observables(of: images.source), examples: examples, condition,
+            configuration.kind.observables(of: images.source, sample: sample), examples: examples, condition,
             classes: network.labelCount <= Self.mostObservedClasses ? network.labelCount : 0)
     }
 }

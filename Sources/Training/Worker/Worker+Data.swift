@@ -94,50 +94,22 @@ extension Worker {
         try lead?.stageFinished(name, step: count)
     }
 
-    /// Returns the pairs of noise and the teacher's image, and makes the missing ones. Pair i has label i mod classes,
-    /// or the caption of the run's sample i.
+    /// Returns the pairs of noise and the teacher's image, and makes the missing ones. Collective.
     ///
     /// Throws: `BatchFilesError` on rank 0 if there are pairs of another teacher.
-    func preparePairs(_ teacher: FrozenTeacher, _ images: TrainingImages) throws -> TeacherPairs {
-        let (settings, network) = (configuration.distil, configuration.network)
-        let seed = configuration.run.seed
-        let condition: TeacherPairs.ConditionOfPairs =
-            network.readsCaptions || network.numberCount > 0
-            ? { try images.condition(ofSamples: $0) }
-            : { pairs in Condition(labels: pairs.map { $0 % network.classes }) }
-        var identity = PairIdentity(
-            teacher: teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
-            laterSigmas: Array(settings.studentSigmas.dropFirst()),
-            guidance: settings.teacherGuidance,
-            captions: network.readsCaptions ? images.source.captionsSHA256 : nil, seed: seed)
-        identity.sampler = configuration.teacher.sampler
-        let files = BatchFiles(
-            folder: folder.pairs, origin: identity.metadata, batch: configuration.evaluate.batch, count: settings.pairs
-        ).keepingBatch
+    func preparePairs(_ source: PairSource) throws -> TeacherPairs {
         if let lead {
             // The first version began them at the student's noise level, which leads the teacher to images unlike the data.
-            if try files.removeFiles(where: { $0["sigma"] != nil }) > 0 {
+            if try source.files.removeFiles(where: { $0["sigma"] != nil }) > 0 {
                 try lead.notice("an earlier version made the pairs from too little noise; making them again")
             }
             // Before the student has learnt from them, the settings may change.
-            if !folder.hasSaved(.distil), try files.removeFiles(where: identity.hasOtherSettings) > 0 {
+            if !folder.hasSaved(.distil), try source.files.removeFiles(where: source.identity.hasOtherSettings) > 0 {
                 try lead.notice("the settings of the pairs have changed; making them again")
             }
         }
-        let sampler = configuration.pairSampler
-        let shape = Array(teacher.denoiser.shape(1).list.dropFirst())
-        let part = Preparation.Part(files: files) { range, _ in
-            var states: [Tensor] = []
-            let images = sampler.sample(
-                teacher.denoiser, teacher.weights, noise: TeacherPairs.noise(range, shape: shape, seed: seed),
-                condition: try condition(Array(range)),
-                stops: identity.laterSigmas.map { Float($0) }
-            ) { states.append($0) }
-            return BatchFiles.Batch(TeacherPairs.joined(states + [images]))
-        }
+        let part = Preparation.Part(files: source.files) { range, _ in BatchFiles.Batch(try source.images(range)) }
         try makeMissing([part], stage: .pairs)
-        let calls = settings.studentSigmas.count
-        return TeacherPairs(
-            try files.readAll([calls * shape[0]] + shape.dropFirst()), calls: calls, seed: seed, condition: condition)
+        return try source.stored()
     }
 }

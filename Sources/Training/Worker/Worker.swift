@@ -101,14 +101,12 @@ package final class Worker {
         // The student may learn captions without pictures.
         let practised = try configuration.openPrompts() ?? examples
         let pairs =
-            plan.contains(.pairs) ? try preparePairs(teacher.distilled, TrainingImages(practised, seed: seed)) : nil
+            plan.contains(.pairs) ? try preparePairs(PairSource(configuration, teacher.distilled, practised)) : nil
         let bindings =
             plan.contains(.imitate) || plan.contains(.distil) ? ["teacher.sha256": sha256(of: teacher.distilled)] : [:]
         var start: NetworkWeights?
         if plan.contains(.imitate) {
-            let levels = ["distil.studentSigmas": configuration.distil.studentSigmas.yaml]
-            start = try complete(
-                factory.imitation(of: teacher.trained, practised), bindings: bindings.merging(levels) { $1 })
+            start = try complete(factory.imitation(of: teacher.trained, practised), bindings: bindings)
             guard start != nil else { return .stopped }
         }
         guard plan.contains(.distil) else { return .finished }

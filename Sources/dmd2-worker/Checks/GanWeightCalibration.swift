@@ -2,6 +2,7 @@ import DMDCommunication
 package import DMDCoordination
 import DMDDiffusion
 import DMDModels
+import DMDRecipe
 import DMDRuns
 package import DMDTraining
 import Glibc
@@ -16,7 +17,7 @@ import Glibc
 /// weight follows the head more, and this lowers the gradient. So each round tries the weight that the round before
 /// proposed. Nothing is written.
 ///
-/// A regression loss is left out, and the paper's ratio replaces an automatic one. Both are unknown beforehand.
+/// The paper's ratio replaces an automatic one, which is unknown beforehand.
 package struct GanWeightCalibration {
     /// The measurements at one weight. The names of the properties are the keys of the JSON.
     package struct Round: Encodable, Sendable, Equatable {
@@ -89,9 +90,12 @@ package struct GanWeightCalibration {
         let settings = configuration.distil
         guard settings.criticGanWeight > 0 else { throw CalibrationImpossible.untrainedHead }
         guard settings.matchingWeight > 0 else { throw CalibrationImpossible.noMatching }
-        let examples = try configuration.openPreparedData()
+        let examples = try configuration.openPrompts() ?? configuration.openPreparedData()
         let denoiser = Denoiser(configuration.network)
         let teacher = try StoredTeacher(configuration, denoiser: denoiser)
+        let factory = StageFactory(configuration)
+        let start = try factory.imitated(teacher.weights, examples)
+        let regression = try factory.regression(on: teacher.weights, examples)
 
         let steps = schedule.step(ofStudentUpdate: measured.upperBound - 1) + 1
         var rounds: [Round] = []
@@ -99,7 +103,8 @@ package struct GanWeightCalibration {
         while true {
             var tried = configuration
             tried.distil.ganWeight = .fixed(weight)
-            let stage = try StageFactory(tried).distillation(of: teacher.weights, examples)
+            let stage = try StageFactory(tried).distillation(
+                of: teacher.weights, from: start, examples, regression: regression)
             let number = rounds.count + 1
             let round = try measure(stage, weight: weight, steps: steps) { step in
                 report(
@@ -107,7 +112,7 @@ package struct GanWeightCalibration {
                         round: number, mostRounds: Self.mostRounds, weight: weight, step: step, steps: steps))
             }
             rounds.append(round)
-            weight = Self.rounded(weight * fraction / round.gradient_ratio)
+            weight = Rules.rounded(weight * fraction / round.gradient_ratio)
             let wasTried = rounds.contains { $0.gan_weight == weight }
             if isReached(by: round) || wasTried || rounds.count == Self.mostRounds { break }
         }
@@ -152,13 +157,6 @@ package struct GanWeightCalibration {
     private func isReached(by round: Round) -> Bool { distance(round) <= log(Self.tolerance) }
 
     private func distance(_ round: Round) -> Double { abs(log(round.gradient_ratio / fraction)) }
-
-    /// Rounds to two digits, so that people can type exactly the weight that was tried.
-    package static func rounded(_ weight: Double) -> Double {
-        let unit = pow(10, log10(weight).rounded(.down) - 1)
-        // A division by a whole power of ten gives the same number as reading its digits.
-        return unit >= 1 ? (weight / unit).rounded() * unit : (weight / unit).rounded() / (1 / unit).rounded()
-    }
 }
 
 /// Why no GAN weight can be proposed.

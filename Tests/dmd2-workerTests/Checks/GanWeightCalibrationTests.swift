@@ -4,6 +4,7 @@ import DMDDiffusion
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport
+import Foundation
 import Logging
 import Testing
 import dmd2_worker
@@ -44,7 +45,7 @@ struct GanWeightCalibrationTests {
         #expect(result.configured_gradient_ratio == configured.gradientRatio)
         #expect(result.rounds[0].matching_gradient == configured.matchingGradient)
         #expect(result.rounds[0].gan_gradient == configured.ganGradient)
-        #expect([result.first_student_update, result.last_student_update] == [2, 9])
+        #expect(result.first_student_update == 2 && result.last_student_update == 9)
         #expect(result.teacher_steps == 5)
 
         let proposed = try Self.health(Self.configuration(runs[1], weight: result.gan_weight))
@@ -55,6 +56,20 @@ struct GanWeightCalibrationTests {
         // The ninth student update is made at step 16, the seventeenth.
         #expect(progress.map(\.step) == result.rounds.flatMap { _ in Array(1...17) })
         #expect(progress.last?.round == result.rounds.count && progress.last?.steps == 17)
+    }
+
+    @Test("The calibration has the run's imitation, and its pairs even if their files are gone")
+    func startAndPairs() throws {
+        let run = TemporaryRun()
+        var configuration = Self.configuration(run, weight: 0.04)
+        (configuration.imitate.steps, configuration.distil.regressionWeight, configuration.distil.pairs) = (3, 2, 24)
+        let ratio = try Self.health(configuration).gradientRatio
+        func calibrated() throws -> Double? {
+            try GanWeightCalibration(configuration, fraction: 0.5, updates: 8).run().configured_gradient_ratio
+        }
+        #expect(try calibrated() == ratio)
+        try FileManager.default.removeItem(atPath: RunFolderLayout(run.folder).pairs)
+        #expect(try calibrated() == ratio)
     }
 
     @Test("Without a GAN, the calibration starts from its own weight, and says that the run had none")
@@ -79,9 +94,4 @@ struct GanWeightCalibrationTests {
         #expect(throws: CalibrationImpossible.self) { try calibrate { $0.distil.matchingWeight = 0 } }
         #expect(throws: MissingTeacher.self) { try calibrate { _ in } }
     }
-
-    @Test(
-        "A proposed weight has the two digits that a person types",
-        arguments: [(0.7983, 0.80), (0.04, 0.04), (0.000_123_4, 0.000_12), (1.26, 1.3), (123, 120), (9.96, 10)])
-    func rounding(weight: Double, typed: Double) { #expect(GanWeightCalibration.rounded(weight) == typed) }
 }

@@ -153,9 +153,10 @@ package struct ArrayKind: DataKind {
 
     package let isPrepared = true
 
-    package func observables(of examples: any ExampleSource) -> any ExampleObservables {
+    package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
         ShapeObservables(
-            configuration.network, decoding: (examples as? PreparedArrays)?.transform.decoding(sigmaData: sigmaData))
+            configuration.network, decoding: (examples as? PreparedArrays)?.transform.decoding(sigmaData: sigmaData),
+            sample: sample)
     }
 
     package func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)? {
