@@ -3,8 +3,6 @@
 # for each class.
 #
 #     dmd2 run cifar10 --set data.source=cifar10-32x32.zip
-#
-# A missing key has a default. configs/digits.yaml explains more keys.
 
 run:
   name: cifar10

@@ -4,8 +4,6 @@
 #     hf download google/ddpm-cifar10-32 --local-dir ddpm-cifar10
 #     hf download facebook/dinov2-small
 #     dmd2 run ddpm-cifar10 --set data.source=cifar10-32x32.zip
-#
-# A missing key has a default. configs/digits.yaml explains more keys.
 
 run:
   name: ddpm-cifar10

@@ -2,8 +2,6 @@
 # draws in four steps from pure noise. It learns by distribution matching alone.
 #
 #     dmd2 run flow
-#
-# A missing key has a default. configs/digits.yaml explains more keys.
 
 run:
   name: flow

@@ -3,62 +3,44 @@
 #     dmd2 run table --set data.source=events.csv
 #     dmd2 sample runs/table --examples 10000 --output samples.csv
 #
-# To make the other columns for given ones, add --set 'data.conditions=[energy, particle]'.
+# This takes about a minute on two cores. dmd2 run events.csv --minutes 10 fits the sizes to your data and your time.
 
 run:
   name: table
-  folder: runs/table
-  seed: 1
-
-launch:
-  ranks: 2
-  threadsPerRank: 1
 
 data:
   source: events.csv          # or .tsv, .csv.gz, .npy, .npz, .h5; a * in the path stands for any characters
-  values: ""                  # all columns that are no conditions; or a list, such as [px, py, pz]
-  conditions: []
+  conditions: []              # the columns that are given, such as [energy, particle]
+  whitening: 1
 
 network:
   type: mlp
-  conditional: false
-  channels: 128
+  channels: 48
   channelMultipliers: [1]
   channelMultiplierEmbedding: 1
   blocks: 2
   attentionResolutions: []
 
 teacher:
-  steps: 6000
-  batch: 256
-  microbatches: 2
-  learningRate: 3e-3
-  warmupSteps: 100
-  decayFraction: 0.6          # the learning rate falls to zero over the last 60%
-  emaHalfLifeImages: 50000
+  steps: 4000
+  batch: 512
+  logSigmaMean: -0.71
+  logSigmaDeviation: 1.4
+  checkpointEverySteps: 2000
+
+imitate:
+  steps: 2000
   checkpointEverySteps: 2000
 
 distil:
-  studentUpdates: 3000
-  ratio: 1                    # critic updates for each student update
-  batch: 256
-  microbatches: 2
-  studentSigmas: [2.5]        # noise level that the student starts from
-  regressionWeight: 40
-  pairs: 50000
-  minIndex: 150               # noise levels at which teacher and critic are compared, from 0 to 999
-  maxIndex: 700
-  studentLearningRate: 2e-3
-  criticLearningRate: 2e-4
-  beta1: 0.9
-  beta2: 0.99
-  warmupUpdates: 50
-  decayFraction: 0.7
-  ganWeight: 0
-  criticGanWeight: 0
-  emaDecay: 0.99
+  recipe: short
+  studentUpdates: 1500
+  batch: 512
+  studentSigmas: [1]
+  minIndex: 135
+  maxIndex: 645
+  observableShare: 0.5
   checkpointEverySteps: 1000
 
 evaluate:
-  images: 5000
   batch: 500

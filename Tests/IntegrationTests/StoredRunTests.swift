@@ -141,6 +141,14 @@ extension ProgramTests {
             try await expectFinalStudent(of: StoredRun(name))
         }
 
+        @Test("The name of a configuration that has changed since continues the run as it was recorded")
+        func changedConfiguration() async throws {
+            try StoredRun("0ee599d-calls-and-pairs").unpack(into: sandbox)
+            let outcome = try await sandbox.run("dmd2", ["run", "digits", "--set", "run.folder=run"])
+            #expect(outcome.exitCode == 0, "\(outcome)")
+            #expect(try String(contentsOfFile: settings, encoding: .utf8).contains("recipe: plain"))
+        }
+
         /// Only here do the order of the files and the fit of a transform reach the weights.
         @Test("So it does if it has to prepare its data again", arguments: Self.stoppedNames)
         func sameWeightsFromTheFiles(name: String) async throws {

@@ -14,12 +14,18 @@ struct ConfigurationTests {
         try RunConfiguration.parse(yaml: "run: {name: test}\n" + yaml, fileName: "x.yaml", overrides: overrides)
     }
 
-    @Test("configs/digits.yaml loads, and has the defaults outside of the distillation")
+    @Test("configs/digits.yaml has the default data and network, a discriminator, and no pairs")
     func digits() throws {
-        let digits = try RunConfiguration.load(path: Self.digitsPath)
-        var defaults = RunConfiguration(name: "digits")
-        defaults.distil = digits.distil
-        #expect(digits == defaults)
+        let (digits, defaults) = (try RunConfiguration.load(path: Self.digitsPath), RunConfiguration(name: "digits"))
+        #expect(digits.data == defaults.data && digits.network == defaults.network && digits.distil.usesGAN)
+        #expect(StagePlan(digits).names == ["teacher", "classifier", "imitate", "distil", "evaluate"])
+    }
+
+    @Test("A call that is matched at a single noise level raises a doubt")
+    func laterCall() throws {
+        let calls = "distil: {studentSigmas: [80, 10], maxIndex: 600}"
+        #expect(try parse(calls).doubts.contains { $0.fact.contains("one noise level only") })
+        #expect(try parse(calls, ["distil.maxIndex=900"]).doubts.isEmpty)
     }
 
     @Test("Only the name is needed; the folder follows from it")
