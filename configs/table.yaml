@@ -39,7 +39,6 @@ distil:
   studentSigmas: [1]
   minIndex: 135
   maxIndex: 645
-  observableShare: 0.5
   checkpointEverySteps: 1000
 
 evaluate:

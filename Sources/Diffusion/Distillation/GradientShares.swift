@@ -11,12 +11,19 @@ package enum StudentLoss: String, Sendable, CaseIterable {
 ///
 /// Formula: a loss gets the weight share · |matching gradient| / |its gradient|, with running means of the norms at an image
 /// (as Esser et al. 2021 weigh the GAN of VQGAN). Without matching, the numerator is 1.
+///
+/// The gradient of a discriminator that only guesses is noise. So that on observables has a sixth of its share then, and all of it
+/// once its loss is 0.2 below that of guessing.
 package struct GradientShares: Sendable {
     private let shares: [StudentLoss: Float]
     /// The running means of the norms, without the weights that follow from them. They are the same on all ranks.
     package var norms: [StudentLoss: Double] = [:]
+    /// The running mean of the loss of the discriminator on observables.
+    package var observableLoss = guessingLoss
 
     private static let keep = 0.98
+    /// 2 ln 2.
+    private static let guessingLoss = 1.386
 
     package init(_ configuration: DistillationConfiguration) {
         let all: [StudentLoss: Double] = [
@@ -39,9 +46,14 @@ package struct GradientShares: Sendable {
         if norm > 0 { norms[loss] = Self.keep * (norms[loss] ?? norm) + (1 - Self.keep) * norm }
     }
 
+    package mutating func note(observableLoss loss: Double) {
+        observableLoss = Self.keep * observableLoss + (1 - Self.keep) * loss
+    }
+
     /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed.
-    func weight(of loss: StudentLoss, among own: [StudentLoss: Float]) -> Float? {
-        guard let share = shares[loss], let norm = own[loss] else { return nil }
+    package func weight(of loss: StudentLoss, among own: [StudentLoss: Float]) -> Float? {
+        guard var share = shares[loss], let norm = own[loss] else { return nil }
+        if loss == .observables { share *= Float(min(1, max(1 / 6, (Self.guessingLoss - observableLoss) / 0.2))) }
         // A gradient that leaps up must not wait for its mean.
         let usual = max(norms[loss].map { Float($0) } ?? norm, norm / 2)
         return usual > 0 ? share * (norms[.matching].map { Float($0) } ?? own[.matching] ?? 1) / usual : 0

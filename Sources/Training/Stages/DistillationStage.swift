@@ -194,6 +194,7 @@ package final class DistillationStage: TrainingStage {
     }
 
     package func didUpdate(network: Int, metrics: [String: Double]) {
+        if let loss = metrics[Self.observableLoss] { shares.note(observableLoss: loss) }
         guard network == Self.student else { return }
         for loss in shares.losses { shares.note(metrics[loss.normName] ?? 0, of: loss) }
     }
@@ -202,10 +203,12 @@ package final class DistillationStage: TrainingStage {
         get {
             var state = Dictionary(uniqueKeysWithValues: shares.norms.map { ($0.normName, $1) })
             (state["best.distance"], state["best.updates"]) = (leastDistance, bestUpdates)
+            if configuration.observableShare > 0 { state[Self.observableLoss] = shares.observableLoss }
             return state
         }
         set {
             for loss in shares.losses { shares.norms[loss] = newValue[loss.normName] }
+            if let loss = newValue[Self.observableLoss] { shares.observableLoss = loss }
             (leastDistance, bestUpdates) = (newValue["best.distance"], newValue["best.updates"])
         }
     }

@@ -26,4 +26,15 @@ struct CoverageTests {
         #expect(shares.weight(of: .gan, among: [.matching: 2, .gan: 12]) == 0.2)
         #expect(shares.weight(of: .gan, among: [.matching: 2, .gan: 100]) == 0.04, "a leap does not wait for the mean")
     }
+
+    @Test("The discriminator on observables gets its whole share only once it has found something")
+    func earnedShare() {
+        var configuration = DistillationConfiguration()
+        configuration.observableShare = 3
+        var shares = GradientShares(configuration)
+        let norms: [StudentLoss: Float] = [.matching: 2, .observables: 4]
+        #expect(shares.weight(of: .observables, among: norms) == 0.25)
+        for _ in 0..<100 { shares.note(observableLoss: 0.8) }
+        #expect(shares.weight(of: .observables, among: norms) == 1.5)
+    }
 }
