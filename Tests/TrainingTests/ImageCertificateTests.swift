@@ -39,6 +39,17 @@ struct ImageCertificateTests {
         #expect(certificate.passes)
     }
 
+    @Test("Generated pictures are judged as they are saved, and latents as they are")
+    func valuesBeyondWhite() {
+        let drawn = RandomStream(seed: 1, purpose: .evaluationNoise).normal(Shape(3, 8, 8, 1), step: 0, firstSample: 0)
+        let saved = Tensor(drawn.elements.map { min(1, max(-1, $0)) }, drawn.shape)
+        #expect(judge.describeGenerated(drawn) == judge.describe(saved))
+        var ofLatents = judge
+        ofLatents.areLatents = true
+        #expect(ofLatents.describeGenerated(drawn) == judge.describe(drawn))
+        #expect(judge.describe(drawn) != judge.describe(saved))
+    }
+
     @Test("If a generator never draws a class, the certificate names that class and no other")
     func missingClass() throws {
         let generated = images(seed: 1) { $0 == 2 ? 3 : $0 }

@@ -12,6 +12,8 @@ struct Judge {
     let observables: ImageObservables
     /// False if the networks do not know the classes. Then no image is judged by its class.
     let knowsClasses: Bool
+    /// True if the images are not pictures, but what an autoencoder makes of them.
+    var areLatents = false
     /// A second opinion, if the configuration asks for one.
     var pretrained: PretrainedJudge?
 
@@ -34,7 +36,10 @@ struct Judge {
     var generatedWidth: Int { width + (pretrained?.featureCount ?? 0) }
 
     /// The same as ``describe(_:)``, but the features of the pretrained judge follow each row: `[N, generatedWidth]`.
-    func describeGenerated(_ images: Tensor) -> [Float] {
+    ///
+    /// Values beyond black and white are cut, as in the files that people get.
+    func describeGenerated(_ drawn: Tensor) -> [Float] {
+        let images = areLatents ? drawn : Tensor(drawn.elements.map { $0 > 1 ? 1 : $0 < -1 ? -1 : $0 }, drawn.shape)
         let (own, features) = (describe(images), pretrained?.describe(images) ?? [])
         let rest = generatedWidth - width
         var rows: [Float] = []
@@ -59,11 +64,13 @@ extension Judge {
     init(
         _ classifier: ImageClassifier, _ weights: NetworkWeights, heldOut: [Int], _ configuration: RunConfiguration
     ) throws {
+        let areLatents = !configuration.data.autoencoder.isEmpty
         self.init(
             classifier: classifier, weights: weights, heldOut: heldOut,
             observables: ImageObservables(
-                channels: configuration.network.imageChannels, areLatents: !configuration.data.autoencoder.isEmpty),
-            knowsClasses: configuration.network.conditional, pretrained: try PretrainedJudge(configuration))
+                channels: configuration.network.imageChannels, areLatents: areLatents),
+            knowsClasses: configuration.network.conditional, areLatents: areLatents,
+            pretrained: try PretrainedJudge(configuration))
     }
 
     /// Describes every image of the data set. Collective.
