@@ -16,17 +16,16 @@ extension Pace {
     private static let updateSeconds = 8e-4
     /// Reading a batch.
     private static let secondsPerExample = 5e-6, secondsPerNumber = 4e-9
-    /// Three networks with their optimisers and gradients.
-    private static let bytesPerWeight = 80
 
-    /// Times the stages of a run on random data, for about `secondsEach`.
+    /// Times the stages of a run on random data, for about `secondsEach`. The distillation is most of a run, so it is timed six times
+    /// as long.
     ///
     /// A thread stands for each rank of this machine, as far as memory allows: cores share caches, hyper-threads also arithmetic,
     /// and each step waits for the slowest. Sums between ranks are not measured but forecast, for a link of 10 Gbit/s.
     package init(measuring run: RunConfiguration, secondsEach: Double) throws {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
         let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
-        let bytes = Self.bytesPerWeight * Denoiser(run.network).layout.parameterCount
+        let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: 0)
         let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
         self = try InProcessCommunicator.run(rankCount: threads) {
             try Pace(run, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
@@ -46,11 +45,11 @@ extension Pace {
         let connection = Interconnect(
             ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5, memoryBytesPerSecond: 2e10)
         let slowdown = run.launch.findsHosts() ? 1 : max(1, Double(ranks) / Double(ranksPerNode))
-        func seconds(of stage: some TrainingStage, _ kind: StepKind) throws -> Double {
+        func seconds(of stage: some TrainingStage, _ kind: StepKind, longer: Double = 1) throws -> Double {
             let own = (stage.microbatches + ranks - 1) / ranks
             let updated = stage.updates(of: kind)
             let gradients = stage.networks.map { Tensor(repeating: 0, Shape($0.optimizer.weights.layout.elementCount)) }
-            let computing = try stopwatch.meanSeconds {
+            let computing = try stopwatch.meanSeconds(longer: longer) {
                 for index in updated {
                     for microbatch in 0..<own {
                         _ = try stage.accumulate(
@@ -97,7 +96,7 @@ extension Pace {
                 + call * Double(run.distil.batch * run.imitationSampler.networkCalls) / Double(run.imitate.reuse)
         }
         let distillation = try benchmark.makeStage(trained, factory)
-        distil = try seconds(of: distillation, .criticAndStudent)
+        distil = try seconds(of: distillation, .criticAndStudent, longer: 6)
         if run.distil.ratio.typical > 1 {
             distil += Double(run.distil.ratio.typical - 1) * (try seconds(of: distillation, .criticOnly))
         }
@@ -110,7 +109,7 @@ private struct Stopwatch {
     let seconds: Double
 
     /// The mean time of the slowest rank, after a round that makes the kernels. Collective.
-    func meanSeconds(_ body: () throws -> Void) throws -> Double {
+    func meanSeconds(longer: Double = 1, _ body: () throws -> Void) throws -> Double {
         try body()
         try ranks.barrier()
         var (total, rounds) = (0.0, 0.0)
@@ -121,7 +120,7 @@ private struct Stopwatch {
             times[ranks.rank] = Float(monotonicSeconds() - start)
             try times.withUnsafeMutableBufferPointer { try ranks.allReduceSum($0) }
             (total, rounds) = (total + Double(times.max() ?? 0), rounds + 1)
-        } while total < seconds
+        } while total < longer * seconds
         return total / rounds
     }
 }

@@ -61,7 +61,7 @@ package enum Rules {
         -> NetworkConfiguration
     {
         let isRow = shape.gridSizes.isEmpty
-        let mostOperations = (isRow ? 6e5 : 3.8e7) * budget.scale.squareRoot()
+        let mostOperations = usualOperations(shape) * budget.scale.squareRoot()
         let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
         let candidates = (0..<16).lazy.map { size in
             isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
@@ -116,6 +116,9 @@ package enum Rules {
         return network
     }
 
+    /// What one call for one example may cost in ten minutes on two cores.
+    private static func usualOperations(_ shape: ExampleShape) -> Double { shape.gridSizes.isEmpty ? 6e5 : 3.8e7 }
+
     /// The floating-point operations of one call for one example.
     private static func operations(of denoiser: Denoiser) -> Double {
         DryRun.calls {
@@ -133,11 +136,14 @@ package enum Rules {
     // MARK: - Training
 
     /// Batches, and the parts in which ranks share them. There are at least four parts, so that a run can take more ranks.
+    ///
+    /// A batch grows with the root of the examples that the time allows. A given teacher may be far larger than the rules would make it.
     package static func setBatches(_ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
         let microbatches = powerOfTwo(atLeast: Double(max(4, run.launch.ranks)))
         let (usual, leastPart) = shape.gridSizes.isEmpty ? (512.0, 32) : (32.0, 4)
-        let batch = max(powerOfTwo(atLeast: 0.7 * usual * pow(budget.scale, 0.25)), leastPart * microbatches)
+        let cost = max(budget.scale.squareRoot(), operations(of: Denoiser(run.network)) / usualOperations(shape))
+        let batch = max(powerOfTwo(atLeast: 0.7 * usual * (budget.scale / cost).squareRoot()), leastPart * microbatches)
         (run.teacher.batch, run.teacher.microbatches) = (batch, microbatches)
         (run.distil.batch, run.distil.microbatches) = (batch, microbatches)
         if run.kind.hasClassifier {
@@ -150,7 +156,9 @@ package enum Rules {
     /// than any principal component, so the span is wide even for data without one.
     package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
         let (deviation, schedule) = (run.network.sigmaData, run.network.noiseSchedule)
-        let (low, high) = (0.06 * deviation, max(3 * spectrum.leadingDeviation, 16 * deviation))
+        // An error in predicted noise enters the image times sigma.
+        let highestStart: Double = run.network.prediction == .epsilon ? 5 : 80
+        let (low, high) = (0.06 * deviation, max(3 * min(spectrum.leadingDeviation, highestStart), 16 * deviation))
         run.teacher.logSigmaMean = rounded(log(low * high) / 2)
         run.teacher.logSigmaDeviation = rounded(log(high / low) / 4)
         func index(_ sigma: Double) -> Int {
@@ -158,9 +166,8 @@ package enum Rules {
         }
         (run.distil.minIndex, run.distil.maxIndex) = (index(low), index(high))
         run.distil.ganMaxIndex = index(high / 8) + 1
-        // Far above the data's patterns a teacher has nothing to say, and may have silenced its units for good. An error in
-        // predicted noise enters the image times sigma.
-        let first = min(2 * max(spectrum.leadingDeviation, deviation), run.network.prediction == .epsilon ? 5 : 80)
+        // Far above the data's patterns a teacher has nothing to say, and may have silenced its units for good.
+        let first = min(2 * max(spectrum.leadingDeviation, deviation), highestStart)
         let last = min(0.8 * deviation, first / 5)
         run.distil.studentSigmas = (0..<calls).map {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
@@ -181,6 +188,8 @@ package enum Rules {
 
     /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
     private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
+    /// The classifier is small, and gains little from more.
+    private static let mostClassifierSteps = 4000.0
     /// The share of all time in which the evaluation draws.
     private static let drawingShare = 0.04
 
@@ -208,7 +217,9 @@ package enum Rules {
         }
         var (teacher, imitate, distil, never) = (run.teacher, run.imitate, run.distil, 0)
         set("teacher.steps", &teacher.steps, &run.teacher.checkpointEverySteps, share: teacherShare, pace.teacher)
-        set("classifier.steps", &run.classifier.steps, &never, share: classifierShare, pace.classifier)
+        set(
+            "classifier.steps", &run.classifier.steps, &never,
+            share: min(classifierShare, mostClassifierSteps * pace.classifier / training), pace.classifier)
         set("imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps, share: imitationShare, pace.imitate)
         set(
             "distil.studentUpdates", &distil.studentUpdates, &run.distil.checkpointEverySteps,

@@ -39,6 +39,27 @@ struct RulesTests {
         #expect(Self.weightCount(Self.network([10], count: 3000, Budget(seconds: 36000, cores: 64))) <= 40_000)
     }
 
+    @Test("A batch grows with the time, and shrinks for a network that is large for it")
+    func batches() {
+        let (sizes, night) = ([3, 32, 32], Budget(seconds: 36000, cores: 2))
+        func batch(networkOf fitted: Budget, _ budget: Budget) -> Int {
+            var run = RunConfiguration(name: "")
+            run.network = Self.network(sizes, fitted)
+            Rules.setBatches(&run, ExampleShape(arraySizes: sizes), budget)
+            return run.distil.batch
+        }
+        #expect(batch(networkOf: Self.tenMinutes, Self.tenMinutes) == 32)
+        #expect(batch(networkOf: night, night) == 64)
+        #expect(batch(networkOf: Budget(seconds: 36000, cores: 4096), night) == 16)
+    }
+
+    @Test("Rows are whitened fully, and maps the less the emptier they are")
+    func whitening() {
+        let (row, map) = (ExampleShape(arraySizes: [10]), ExampleShape(arraySizes: [1, 32, 32]))
+        #expect([0, 0.5, 1].map { Rules.whitening(of: row, shareOfZeros: $0) } == [1, 1, 1])
+        #expect([0, 0.5, 1].map { Rules.whitening(of: map, shareOfZeros: $0) } == [0.6, 0.3, 0])
+    }
+
     @Test("The spectrum has the deviation of the strongest pattern, and no part in the mean")
     func spectrum() {
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2000, 101), step: 0, firstSample: 0)
@@ -72,6 +93,14 @@ struct RulesTests {
             * 0.1
         #expect((540...580).contains(training), "\(training)")
         #expect((run.teacher.steps == 1500) == !given.isEmpty)
+    }
+
+    @Test("A long run gives its classifier no more steps than it can use")
+    func classifierSteps() {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (pace.classifier, pace.distil, pace.call) = (0.1, 10, 0.05)
+        Rules.setLengths(&run, pace, exampleCount: 1000, Budget(seconds: 36000, cores: 2)) { _ in false }
+        #expect(run.classifier.steps == 4000)
     }
 
     @Test("A recipe gives defaults, and a key wins over them")
