@@ -24,6 +24,14 @@ package struct SampleOrder: Sendable, Equatable {
     }
 }
 
+extension RandomAccessCollection where Index == Int {
+    /// Returns `count` elements, spread evenly over all of them, because neighbours are often alike. If there are fewer, they repeat.
+    package func spread(count: Int) -> [Element] { (0..<count).map { self[startIndex + $0 * self.count / count] } }
+
+    /// Returns all elements, or `limit` that are spread over them.
+    package func spread(atMost limit: Int) -> [Element] { spread(count: Swift.min(count, limit)) }
+}
+
 /// A permutation of `0..<count` that is computed one element at a time.
 ///
 /// A balanced Feistel network permutes all numbers with an even number of bits (Luby and Rackoff, 1988). These may be

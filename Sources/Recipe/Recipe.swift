@@ -150,20 +150,18 @@ package struct Recipe {
         try ArrayKind.readFiles(into: &run)
         let shape = run.data.transform.dividesEnergy ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
         let examples = try run.kind.open()
-        let count = min(examples.count, 100, max(8, (1 << 20) / shape.count))
-        let values = try examples.examples((0..<count).map { $0 * examples.count / count }).pixels
-        let whitening = Rules.whitening(
-            of: shape, shareOfZeros: Double(values.count { $0 == 0 }) / Double(values.count))
-        apply { $0.data.whitening = $0.data.transform.dividesEnergy || $0.teacher.isGiven ? 0 : whitening }
+        if !run.data.transform.dividesEnergy, !run.teacher.isGiven {
+            let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
+            let values = try examples.examples(some).pixels
+            let shareOfZeros = Double(values.count { $0 == 0 }) / Double(values.count)
+            apply { $0.data.whitening = Rules.whitening(of: shape, shareOfZeros: shareOfZeros) }
+        }
         return (shape, examples.count)
     }
 
     private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {
-        let (all, count) = (survey.pictures, min(32, survey.pictures.count))
-        let pictures = (0..<count).compactMap { number in
-            (try? all[number * all.count / count].picture()).map {
-                (side: min($0.height, $0.width), channels: $0.channels)
-            }
+        let pictures = survey.pictures.spread(atMost: 32).compactMap {
+            (try? $0.picture()).map { (side: min($0.height, $0.width), channels: $0.channels) }
         }
         guard !pictures.isEmpty else {
             throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
@@ -175,7 +173,7 @@ package struct Recipe {
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
         }
-        return (run.network.exampleShape, all.count)
+        return (run.network.exampleShape, survey.pictures.count)
     }
 
     /// Takes the network of `teacher.weights`. False if the run trains its teacher, or if the file does not describe it.

@@ -108,7 +108,6 @@ import Testing
 
     @Test(
         "After a stop, the run ends with 0 if a command asked for it, and with 75 if a signal did",
-
         arguments: [
             (Supervisor.StopCause.command, DMDCoordination.ExitStatus.done), (.signal, .stoppedResumable),
         ])
@@ -117,6 +116,11 @@ import Testing
         #expect(supervisor.handle(.stopAsked(cause), at: 10) == [])
         #expect(
             supervisor.handle(ended(1, code: 0), at: 20) == [.end(status, message: "stopped, state is saved")])
+
+        var setBack = running()
+        #expect(setBack.handle(.setback(reason: "collapsed"), at: 10) == [.kill(launchNumber: 1)])
+        #expect(setBack.handle(.stopAsked(cause), at: 11) == [])
+        #expect(setBack.handle(ended(1, code: 137), at: 12) == [.end(status, message: "collapsed")])
     }
 
     @Test("A stop says so if the newest state was not saved")

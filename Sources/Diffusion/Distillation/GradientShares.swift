@@ -21,7 +21,6 @@ package struct GradientShares: Sendable {
     /// The running mean of the loss of the discriminator on observables.
     package var observableLoss = guessingLoss
 
-    private static let keep = 0.98
     /// 2 ln 2.
     private static let guessingLoss = 1.386
 
@@ -43,12 +42,15 @@ package struct GradientShares: Sendable {
 
     /// Notes the mean norm of a loss's gradient in a whole batch.
     package mutating func note(_ norm: Double, of loss: StudentLoss) {
-        if norm > 0 { norms[loss] = Self.keep * (norms[loss] ?? norm) + (1 - Self.keep) * norm }
+        if norm > 0 { norms[loss] = Self.runningMean(norms[loss] ?? norm, with: norm) }
     }
 
     package mutating func note(observableLoss loss: Double) {
-        observableLoss = Self.keep * observableLoss + (1 - Self.keep) * loss
+        observableLoss = Self.runningMean(observableLoss, with: loss)
     }
+
+    /// A mean over about 50 updates.
+    private static func runningMean(_ mean: Double, with value: Double) -> Double { 0.98 * mean + (1 - 0.98) * value }
 
     /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed.
     package func weight(of loss: StudentLoss, among own: [StudentLoss: Float]) -> Float? {

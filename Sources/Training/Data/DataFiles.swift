@@ -65,8 +65,7 @@ struct DataFiles: Codable, Equatable {
             let (files, folder) = (
                 (try? ArrayFile.files(at: path)) ?? [path], DataFile.isFolder(path) ? path : path.folderOfPattern
             )
-            let count = DataFile.isFolder(path) ? min(files.count, mostFiles) : files.count
-            return (0..<count).map { files[$0 * files.count / count] }.map {
+            return (DataFile.isFolder(path) ? files.spread(atMost: mostFiles) : files).map {
                 $0 == path ? "" : String($0.dropFirst(folder.count).drop { $0 == "/" })
             }
         }
@@ -77,8 +76,7 @@ struct DataFiles: Codable, Equatable {
             !name.split(separator: "/").contains { $0.hasPrefix(".") }
                 && !unrecorded.contains { name.lowercased().hasSuffix($0) }
         }.sorted()
-        let count = min(names.count, mostFiles)
-        return (0..<count).map { names[$0 * names.count / count] }.filter { !DataFile.isFolder("\(folder)/\($0)") }
+        return names.spread(atMost: mostFiles).filter { !DataFile.isFolder("\(folder)/\($0)") }
     }
 }
 

@@ -27,12 +27,7 @@ package struct SampleSheet {
     init(captionsOf examples: any ExampleSource, rowCount: Int, columns: Int) throws(DatasetError) {
         rows = (0..<rowCount * columns).map { $0 / columns }
         (self.rowCount, self.columns) = (rowCount, columns)
-        condition = try examples.examples(Self.spread(Array(0..<examples.count), count: rows.count)).batch.condition
-    }
-
-    /// Returns `count` items, spread evenly over all of them, because neighbours are often alike.
-    static func spread<Item>(_ items: [Item], count: Int) -> [Item] {
-        (0..<count).map { items[$0 * items.count / count] }
+        condition = try examples.examples((0..<examples.count).spread(count: rows.count)).batch.condition
     }
 }
 

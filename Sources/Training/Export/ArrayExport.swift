@@ -39,7 +39,7 @@ extension ArrayKind {
             return (usual, nil)
         }
         let showers = try prepared.decoded(
-            SampleSheet.spread(Array(0..<prepared.count), count: min(prepared.count, 100)))
+            (0..<prepared.count).spread(atMost: 100))
         let share = Self.visibleShare(of: showers)
         let fact =
             "the data have \(transform.conditionLimits[0].text), and cells with \(NumberText.figure(share)) times that"

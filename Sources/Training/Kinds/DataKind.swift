@@ -98,7 +98,7 @@ extension DataKind {
     package func transform() -> ArrayTransform? { nil }
     package func sample(of examples: any ExampleSource, count: Int) -> [[Float]] {
         // Broken pictures are left out later too.
-        SampleSheet.spread(Array(0..<examples.count), count: min(count, examples.count)).compactMap {
+        (0..<examples.count).spread(atMost: count).compactMap {
             try? examples.examples([$0]).pixels
         }
     }

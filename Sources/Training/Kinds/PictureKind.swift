@@ -162,8 +162,7 @@ extension PictureKind {
     /// Compares the spread of some pictures with `network.sigmaData`. Dark pictures with a few bright spots have far less than
     /// photos, and then a network learns nothing.
     private func contrast(of pictures: StoredPictures) -> Finding? {
-        let count = min(pictures.count, 32)
-        let pixels = (0..<count).flatMap { (try? pictures.examples([$0 * pictures.count / count]).pixels) ?? [] }
+        let pixels = (0..<pictures.count).spread(atMost: 32).flatMap { (try? pictures.examples([$0]).pixels) ?? [] }
         return pixels.isEmpty
             ? nil : DataCheck.pixels(pixels, isBounded: true, sigmaData: configuration.network.sigmaData)
     }

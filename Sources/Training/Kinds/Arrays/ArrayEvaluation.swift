@@ -31,7 +31,7 @@ extension ArrayKind {
         let (transform, split) = (prepared.transform, self.split(count: source.count))
         let count = min(configuration.evaluate.images, split.heldOut.count)
         func real(_ members: [Int]) throws -> [ArrayData.Row] {
-            try source.rows(SampleSheet.spread(members, count: count)).map {
+            try source.rows(members.spread(count: count)).map {
                 (transform.inDetectorOrder($0.values), $0.conditions)
             }
         }
@@ -168,11 +168,10 @@ extension ArrayKind {
         }
         let searched =
             try sets.map { Tensor(Array($0.prefix(count * width)), Shape(count, width)) }
-            + [examples(SampleSheet.spread(split.heldOut, count: count))]
+            + [examples(split.heldOut.spread(count: count))]
         var searches = searched.map(NearestExamples.init)
         // A network that has learnt more examples than these has no room to remember them.
-        let training = SampleSheet.spread(
-            split.training, count: min(split.training.count, 50_000, max(1000, (1 << 26) / width)))
+        let training = split.training.spread(atMost: min(50_000, max(1000, (1 << 26) / width)))
         for batch in training.indices.batches(ofRowsOf: max(width, count)) {
             let learnt = try examples(Array(training[batch]))
             for index in searches.indices { searches[index].add(training: learnt) }

@@ -38,8 +38,7 @@ package struct CaptionKind: PictureKind {
         let learnt = stage.images.source
         guard learnt.hasImages else { return try stage.compareDrawings() }
         let leftOut = try heldOutImages(stage.ranks)
-        let known = SampleSheet.spread(
-            Array(learnt.captions.indices), count: min(learnt.count, configuration.evaluate.images))
+        let known = learnt.captions.indices.spread(atMost: configuration.evaluate.images)
         let captions = known.map { learnt.captions[$0] } + leftOut.captions
         let pictures = Dictionary(grouping: (learnt.captions + leftOut.captions).enumerated(), by: \.element)
         let own = captions.map { pictures[$0, default: []].map(\.offset) }
@@ -87,8 +86,7 @@ package struct CaptionKind: PictureKind {
         let network = configuration.network
         let pictures = try openHeldOut()
         let captions = pictures?.captions ?? []
-        let chosen = SampleSheet.spread(
-            Array(captions.indices), count: min(captions.count, configuration.evaluate.images))
+        let chosen = captions.indices.spread(atMost: configuration.evaluate.images)
         let autoencoder = try configuration.loadAutoencoder()
         let width = network.resolution * network.resolution * network.imageChannels
         // The rows of broken pictures are NaN.
