@@ -67,14 +67,14 @@ package struct Certificate: Codable, Sendable, Equatable {
     /// The verdict, and then the differences. `noun` is what an example is called, such as "image".
     package func findings(on noun: String) -> [String] {
         if passes {
-            let verdict = "No test distinguishes the student's \(noun)s from real ones."
-            return separability.highest <= 0.6
-                ? [verdict]
-                : [
-                    verdict
-                        + String(
-                            format: " But there are few real ones: the AUC may be up to %.2f.", separability.highest)
-                ]
+            return [
+                separability.highest <= 0.6
+                    ? "No test distinguishes the student's \(noun)s from real ones."
+                    : String(
+                        format:
+                            "Too few real \(noun)s are held out to judge the student: its AUC is between %.2f and %.2f.",
+                        separability.lowest, separability.highest)
+            ]
         }
         return [
             String(

@@ -100,15 +100,18 @@ struct ObservableComparison {
 /// Simple measures of an image. A certificate uses them to say how generated images differ from real ones.
 package struct ImageObservables: Sendable {
     package let names: [String]
-    private let hasColours: Bool
+    /// True if the images are not pictures but what an autoencoder makes of them. These have no colours and no bounds.
+    package let areLatents: Bool
 
-    /// With `areLatents`, the images are not pictures but what an autoencoder makes of them. They have no colours.
+    /// Between 4 and 5 of 255 levels.
+    private static let smoothStep: Float = 0.035
+
     package init(channels: Int, areLatents: Bool = false) {
-        hasColours = channels > 1 && !areLatents
+        self.areLatents = areLatents
         names =
             areLatents
             ? ["mean of the latents", "contrast of the latents", "sharpness of the latents"]
-            : ["brightness", "contrast", "sharpness"] + (hasColours ? ["colourfulness"] : [])
+            : ["brightness", "contrast", "sharpness", "smooth area"] + (channels > 1 ? ["colourfulness"] : [])
     }
 
     /// The measures of each image, next to each other: `[N, names]`.
@@ -116,6 +119,7 @@ package struct ImageObservables: Sendable {
     /// * brightness: the mean of all values
     /// * contrast: their standard deviation
     /// * sharpness: the mean difference between a value and its right and lower neighbours
+    /// * smooth area: the share of these differences that the eye hardly sees; grain lowers it
     /// * colourfulness: the mean difference between the largest and the smallest channel of a pixel
     ///
     /// Shape: images `[N, height, width, channels]`.
@@ -125,21 +129,27 @@ package struct ImageObservables: Sendable {
             let image = images.samples(index..<index + 1).buffer
             let mean = image.reduce(0, +) / Float(image.count)
             let variance = image.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Float(image.count)
-            var (steps, colour) = (Float(0), Float(0))
+            var (steps, smooth, colour) = (Float(0), Float(0), Float(0))
+            func add(step: Float) {
+                steps += abs(step)
+                smooth += abs(step) < Self.smoothStep ? 1 : 0
+            }
             for y in 0..<height {
                 for x in 0..<width {
                     let start = (y * width + x) * channels
                     let pixel = image[start..<start + channels]
                     colour += (pixel.max() ?? 0) - (pixel.min() ?? 0)
                     for place in start..<start + channels {
-                        if x + 1 < width { steps += abs(image[place + channels] - image[place]) }
-                        if y + 1 < height { steps += abs(image[place + width * channels] - image[place]) }
+                        if x + 1 < width { add(step: image[place + channels] - image[place]) }
+                        if y + 1 < height { add(step: image[place + width * channels] - image[place]) }
                     }
                 }
             }
-            let neighbours = channels * (height * (width - 1) + width * (height - 1))
-            let measures = [mean, variance.squareRoot(), steps / Float(max(1, neighbours))]
-            return measures + (hasColours ? [colour / Float(height * width)] : [])
+            let neighbours = Float(max(1, channels * (height * (width - 1) + width * (height - 1))))
+            let measures = [
+                mean, variance.squareRoot(), steps / neighbours, smooth / neighbours, colour / Float(height * width),
+            ]
+            return measures.prefix(names.count)
         }
     }
 }

@@ -44,9 +44,10 @@ struct ImageCertificateTests {
         let drawn = RandomStream(seed: 1, purpose: .evaluationNoise).normal(Shape(3, 8, 8, 1), step: 0, firstSample: 0)
         let saved = Tensor(drawn.elements.map { min(1, max(-1, $0)) }, drawn.shape)
         #expect(judge.describeGenerated(drawn) == judge.describe(saved))
-        var ofLatents = judge
-        ofLatents.areLatents = true
-        #expect(ofLatents.describeGenerated(drawn) == judge.describe(drawn))
+        let ofLatents = Judge(
+            classifier: judge.classifier, weights: judge.weights, heldOut: [],
+            observables: ImageObservables(channels: 1, areLatents: true), knowsClasses: true)
+        #expect(ofLatents.describeGenerated(drawn) == ofLatents.describe(drawn))
         #expect(judge.describe(drawn) != judge.describe(saved))
     }
 

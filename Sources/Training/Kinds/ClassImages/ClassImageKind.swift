@@ -50,12 +50,12 @@ package struct ClassImageKind: PictureKind {
                         : pretrained?.omission(
                             real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages")),
             ].compactMap(\.self)
-            + (hasOneClass
-                ? [
-                    "there is a single class, so the classifier of the evaluation learns nothing: look at the pictures or "
-                        + "set evaluate.features, and do not trust the Fréchet distance"
-                ] : [])
+            + (hasOneClass ? [Self.noteOnOneClass] : [])
     }
+
+    private static let noteOnOneClass =
+        "there is a single class, so the classifier of the evaluation learns nothing: look at the pictures or "
+        + "set evaluate.features, and do not trust the Fréchet distance"
 
     package func findings(on source: any ExampleSource) -> [Finding] {
         let (real, drawn) = (source.count, configuration.evaluate.images)
@@ -112,10 +112,12 @@ package struct ClassImageKind: PictureKind {
             student.certificate == nil ? MissingFigures.certificate(real: source.count, drawn: labels.count) : nil
         let result = ClassImageResult(
             teacher: teacher, student: student,
-            classifier: .init(heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut)),
+            classifier: .init(
+                heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut),
+                classes: judge.classifier.classes),
             features: "\(ImageClassifier.featureCount) features of the run's classifier", seed: configuration.run.seed,
             notes: [
-                missingDistance, missingCertificate,
+                missingDistance ?? (judge.classifier.classes == 1 ? Self.noteOnOneClass : nil), missingCertificate,
                 judge.pretrained?.omission(real: source.count, drawn: labels.count),
             ]
             .compactMap(\.self),

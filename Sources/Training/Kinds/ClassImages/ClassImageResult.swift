@@ -73,11 +73,17 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         /// Share of held-out real images, 0 to 1, that it classifies correctly. Nil if none could be held out.
         @OrNull package var heldOutAccuracy: Double?
 
+        /// With 1, it has learnt nothing. Nil in the files of versions up to 4662535.
+        package let classes: Int?
+
         /// The figures of the classifier.
-        package init(heldOutAccuracy: Double?) { self.heldOutAccuracy = heldOutAccuracy }
+        package init(heldOutAccuracy: Double?, classes: Int? = nil) {
+            (self.heldOutAccuracy, self.classes) = (heldOutAccuracy, classes)
+        }
 
         private enum CodingKeys: String, CodingKey {
             case heldOutAccuracy = "held_out_accuracy"
+            case classes
         }
     }
 
@@ -147,6 +153,7 @@ extension ClassImageResult {
         let distance = studentToTeacher.frechetDistance.map(NumberText.figure)
         let agreement = studentToTeacher.classAgreement.map(NumberText.share)
         let calls = (student: student.networkCalls, teacher: teacher.networkCalls)
+        let hasLearnt = classifier.classes != 1
         var table = [
             ["", "network calls", "Fréchet distance", "class agreement", "images"],
             row("teacher", teacher),
@@ -170,14 +177,16 @@ extension ClassImageResult {
                 .init(
                     NumberText.round(Double(calls.teacher) / Double(max(1, calls.student))) + "×",
                     "fewer network calls per image"),
-                distance.map { .init($0 + "×", "the teacher's Fréchet distance (1 is as good, lower is better)") },
+                (hasLearnt ? distance : nil).map {
+                    .init($0 + "×", "the teacher's Fréchet distance (1 is as good, lower is better)")
+                },
                 agreement.map { .init($0 + "×", "the teacher's class agreement (1 is as good, higher is better)") },
             ].compactMap(\.self),
             introduction: "The student draws an image in \(counted(calls.student, "network call")); its teacher takes "
                 + "\(calls.teacher).",
             note:
                 "Features: \(features)."
-                + (classifier.heldOutAccuracy.map {
+                + ((hasLearnt ? classifier.heldOutAccuracy : nil).map {
                     " Classifier right on \(NumberText.share($0)) of held-out images."
                 } ?? "") + (pretrained ?? "") + " Seed \(seed).",
             omissions: notes ?? [])

@@ -12,8 +12,6 @@ struct Judge {
     let observables: ImageObservables
     /// False if the networks do not know the classes. Then no image is judged by its class.
     let knowsClasses: Bool
-    /// True if the images are not pictures, but what an autoencoder makes of them.
-    var areLatents = false
     /// A second opinion, if the configuration asks for one.
     var pretrained: PretrainedJudge?
 
@@ -39,7 +37,8 @@ struct Judge {
     ///
     /// Values beyond black and white are cut, as in the files that people get.
     func describeGenerated(_ drawn: Tensor) -> [Float] {
-        let images = areLatents ? drawn : Tensor(drawn.elements.map { $0 > 1 ? 1 : $0 < -1 ? -1 : $0 }, drawn.shape)
+        let images =
+            observables.areLatents ? drawn : Tensor(drawn.elements.map { $0 > 1 ? 1 : $0 < -1 ? -1 : $0 }, drawn.shape)
         let (own, features) = (describe(images), pretrained?.describe(images) ?? [])
         let rest = generatedWidth - width
         var rows: [Float] = []
@@ -64,12 +63,11 @@ extension Judge {
     init(
         _ classifier: ImageClassifier, _ weights: NetworkWeights, heldOut: [Int], _ configuration: RunConfiguration
     ) throws {
-        let areLatents = !configuration.data.autoencoder.isEmpty
         self.init(
             classifier: classifier, weights: weights, heldOut: heldOut,
             observables: ImageObservables(
-                channels: configuration.network.imageChannels, areLatents: areLatents),
-            knowsClasses: configuration.network.conditional, areLatents: areLatents,
+                channels: configuration.network.imageChannels, areLatents: !configuration.data.autoencoder.isEmpty),
+            knowsClasses: configuration.network.conditional,
             pretrained: try PretrainedJudge(configuration))
     }
 
@@ -120,7 +118,8 @@ struct DescribedImages {
     /// ``agreement(of:)`` of generated images. Nil if no class was asked for.
     var generatedAgreement: Double? { knowsClasses ? agreement() : nil }
 
-    /// What a certificate compares. The classifier that it trains also sees the classes and the features.
+    /// What a certificate compares. The classifier that it trains also sees the classes and the features. Features that were learnt
+    /// from a single class would only hide the observables from it.
     fileprivate func observed(_ indices: [Int]) -> ObservedExamples {
         ObservedExamples(
             observables: indices.map { index in
@@ -129,7 +128,8 @@ struct DescribedImages {
             },
             conditions: indices.map { knowsClasses ? [Float(labels[$0])] : [] },
             encodedConditions: indices.map { index in
-                (knowsClasses ? (0..<classes).map { $0 == labels[index] ? 1 : 0 } : []) + features(index)
+                (knowsClasses ? (0..<classes).map { $0 == labels[index] ? 1 : 0 } : [])
+                    + (classes > 1 ? features(index) : [])
             })
     }
 
