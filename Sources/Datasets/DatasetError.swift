@@ -109,7 +109,7 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
                 + (wanted.contains(",")
                     ? "write several names as a list: [\(wanted)]" : "correct data.values and data.conditions")
         case .severalArrays(let path, let found):
-            "\(path) has arrays that are not the columns of one table: \(found); name those to learn in data.values"
+            "\(path) has arrays that are not the columns of one table: \(found); name those to learn in data.values, as in --set 'data.values=[a, b]'"
         case .badArray(let name, let problem):
             "\(name) cannot be used: \(problem)"
         case .noLayers(let path):

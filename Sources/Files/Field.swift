@@ -7,9 +7,13 @@ package struct Field: Sendable, Equatable, Codable {
     package let kind: NumberKind
     /// The classes of a column of words, sorted. Its number is the place of its word. Nil for numbers.
     package let words: [String]?
+    /// The places that are missing in all examples; nil if there are none.
+    package let mask: [Range<Int>]?
 
-    package init(name: String, sizes: [Int] = [], kind: NumberKind = .float64, words: [String]? = nil) {
-        (self.name, self.sizes, self.kind, self.words) = (name, sizes, kind, words)
+    package init(
+        name: String, sizes: [Int] = [], kind: NumberKind = .float64, words: [String]? = nil, mask: [Range<Int>]? = nil
+    ) {
+        (self.name, self.sizes, self.kind, self.words, self.mask) = (name, sizes, kind, words, mask)
     }
 
     /// How many numbers an example has in it.

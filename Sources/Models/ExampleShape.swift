@@ -35,7 +35,7 @@ package struct ExampleShape: Sendable, Equatable {
     package var channelCount: Int { count / gridSizes.reduce(1, *) }
 
     /// For each channel, the places of its numbers in an example.
-    var channelPlaces: [[Int]] {
+    package var channelPlaces: [[Int]] {
         func places(ofChannels: Bool) -> [Int] {
             sizes.indices.filter { areChannels[$0] == ofChannels }.reduce([0]) { places, axis in
                 let stride = sizes[(axis + 1)...].reduce(1, *)

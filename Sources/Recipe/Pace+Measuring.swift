@@ -1,7 +1,7 @@
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
-import DMDDiffusion
+package import DMDDiffusion
 import DMDEvaluation
 import DMDKernels
 import DMDModels
@@ -22,13 +22,13 @@ extension Pace {
     ///
     /// A thread stands for each rank of this machine, as far as memory allows: cores share caches, hyper-threads also arithmetic,
     /// and each step waits for the slowest. Sums between ranks are not measured but forecast, for a link of 10 Gbit/s.
-    package init(measuring run: RunConfiguration, secondsEach: Double) throws {
+    package init(measuring run: RunConfiguration, _ observables: any ExampleObservables, secondsEach: Double) throws {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
         let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
         let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: 0)
         let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
         self = try InProcessCommunicator.run(rankCount: threads) {
-            try Pace(run, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
+            try Pace(run, observables, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
         }[0]
         let data = try DataForecast(run)
         let pairs = StagePlan(run).contains(.pairs) ? run.distil.pairs * run.pairSampler.networkCalls : 0
@@ -38,10 +38,14 @@ extension Pace {
     }
 
     /// All but `fixed`, with the work of rank 0.
-    private init(_ run: RunConfiguration, ranksPerNode: Int, _ stopwatch: Stopwatch) throws {
+    private init(
+        _ run: RunConfiguration, _ observables: any ExampleObservables, ranksPerNode: Int, _ stopwatch: Stopwatch
+    ) throws {
         self.init()
         let (ranks, plan, benchmark) = (run.launch.ranks, StagePlan(run), CycleBenchmark(run, cycles: 1))
-        let (factory, images) = (StageFactory(run, of: ranks), benchmark.images)
+        let images = benchmark.images
+        var factory = StageFactory(run, of: ranks)
+        factory.observables = observables
         let connection = Interconnect(
             ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5, memoryBytesPerSecond: 2e10)
         let slowdown = run.launch.findsHosts() ? 1 : max(1, Double(ranks) / Double(ranksPerNode))

@@ -29,8 +29,10 @@ package struct Recipe {
     /// Throws: if an override is wrong.
     package static func draft(source: String, overrides: [String]) throws(ConfigurationError) -> RunConfiguration {
         let file = URL(fileURLWithPath: source).standardizedFileURL.lastPathComponent.drop { $0 == "." }
-        let name = String(file.prefix { $0 != "." }.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" })
-            .trimmingCharacters(in: ["-"])
+        let name = String(
+            file.prefix { $0 != "." }.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") ? $0 : "-" }
+        )
+        .trimmingCharacters(in: ["-", "_"])
         var draft = try RunConfiguration.draft(
             yaml: """
                 run: {name: \((name.isEmpty ? "data" : name).yaml)}
@@ -69,7 +71,8 @@ package struct Recipe {
         try reload()
 
         let examples = try run.kind.open()
-        let sample = try run.kind.sample(of: examples, count: min(2000, max(100, (1 << 21) / shape.count)))
+        let (sample, observables) = try run.kind.sample(
+            of: examples, count: min(2000, max(100, (1 << 21) / shape.count)))
         guard !sample.isEmpty else {
             throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
         }
@@ -85,12 +88,12 @@ package struct Recipe {
 
         // The run opens and surveys the data again, twice.
         let surveySeconds = monotonicSeconds() - start
-        pace = try Pace(measuring: run, secondsEach: min(5, budget.seconds / 400))
+        pace = try Pace(measuring: run, observables, secondsEach: min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
         apply { [pace, budget, givenKeys] in
             Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
         }
-        notes += summary(shape, count: count, spectrum, weightCount: weightCount)
+        notes += summary(shape, count: count, weightCount: weightCount)
     }
 
     /// The configuration as a file, with the notes as its comment. It has only the keys that are special.
@@ -138,12 +141,13 @@ package struct Recipe {
 
     private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
         if run.data.values.names.isEmpty,
-            let (name, others) = try ArrayFile.largestArray(at: path, conditions: run.data.conditions)
+            let (names, others) = try ArrayFile.largestArrays(at: path, conditions: run.data.conditions)
         {
-            run.data.values = [name]
+            run.data.values.names = names
             notes.append(
-                "\(name) is the largest array; to use \(others.listed()) too, name them in data.values or data.conditions"
-            )
+                "learns \(names.listed()), the largest \(names.count == 1 ? "array" : "arrays")"
+                    + (others.isEmpty
+                        ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions"))
         }
         // A network that reads any shape lets the files tell theirs.
         run.network.backbone = .grid
@@ -166,12 +170,17 @@ package struct Recipe {
         guard !pictures.isEmpty else {
             throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
         }
+        let side = pictures.map(\.side).sorted()[pictures.count / 2]
         apply { [budget] run in
-            run.network.resolution = Rules.pictureSide(
-                ofPicturesWith: pictures.map(\.side).sorted()[pictures.count / 2], budget)
+            run.network.resolution = Rules.pictureSide(ofPicturesWith: side, budget)
             run.network.imageChannels = pictures.map(\.channels).max() ?? 3
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
+        }
+        if side > run.network.resolution, !givenKeys.contains("data.resolution") {
+            notes.append(
+                "scales pictures of about \(NumberText.count(side)) pixels a side down to \(run.network.resolution); more minutes "
+                    + "or cores, or --set data.resolution, give larger ones")
         }
         return (run.network.exampleShape, survey.pictures.count)
     }
@@ -195,7 +204,7 @@ package struct Recipe {
 
     // MARK: - Text
 
-    private func summary(_ shape: ExampleShape, count: Int, _ spectrum: Spectrum, weightCount: Int) -> [String] {
+    private func summary(_ shape: ExampleShape, count: Int, weightCount: Int) -> [String] {
         let kind =
             run.network.resolution > 1
             ? "pictures" : ["rows", "series", "maps", "volumes"][min(3, shape.gridSizes.count)]
@@ -213,7 +222,7 @@ package struct Recipe {
         }
         let total = stages.reduce(pace.fixed) { $0 + Double($1.1) * $1.2 }
         return [
-            "found \(NumberText.count(count)) \(kind) of \(size); noise of \(NumberText.figure(spectrum.leadingDeviation)) hides their strongest pattern",
+            "found \(NumberText.count(count)) \(kind) of \(size)",
             "chose \(run.teacher.isGiven ? "the teacher's" : "a") \(run.network.backbone.rawValue) network of \(NumberText.count(weightCount)) weights, "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
             lengths.joined(separator: ", "),

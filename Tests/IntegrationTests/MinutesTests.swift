@@ -25,7 +25,7 @@ extension ProgramTests {
             let layout = RunFolderLayout(sandbox.path("runs/two-leads"))
             let first = try await run("--minutes", "0.1")
             #expect(first.exitCode == 0 && first.errors.contains("found 300 series of 24 in 2 channels"), "\(first)")
-            #expect(first.errors.contains("leads is the largest array; to use age too"), "\(first)")
+            #expect(first.errors.contains("learns leads, the largest array; to use age too"), "\(first)")
             #expect(
                 FileManager.default.fileExists(atPath: layout.report)
                     && !FileManager.default.fileExists(atPath: layout.pairs))

@@ -86,6 +86,23 @@ struct TableRunTests {
             }
     }
 
+    @Test("Maps keep their mask in samples, and the report shows some")
+    func maskedMaps() throws {
+        var run = try FileRun()
+        let maps = TableFile.Column(Field(name: "depth", sizes: [14, 16], kind: .float32)) {
+            $0.flatMap { map in (0..<224).map { $0 % 16 < 2 ? .nan : Double(($0 + map) % 9) } }
+        }
+        try TableFile([maps], count: 40).write(to: run.path("sea.nc"))
+        try run.configure("sea.nc")
+        try run.train()
+        let made = try run.samples("made.nc", count: 5)
+        #expect(made.valueFields[0].mask == (0..<14).map { 16 * $0..<16 * $0 + 2 })
+        #expect(try made.rows(0..<5).allSatisfy { $0.values.allSatisfy((0...8).contains) })
+        #expect(
+            ["data", "teacher", "student"].allSatisfy { FileManager.default.fileExists(atPath: run.layout.samples($0)) }
+        )
+    }
+
     @Test("A table goes from its file to a file of samples with the same columns, each with its nature")
     func table() throws {
         var run = try FileRun()

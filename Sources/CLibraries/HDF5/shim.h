@@ -149,16 +149,16 @@ static inline int shim_h5_read_text(hid_t object, const char *name, char *text, 
     return is_read;
 }
 
-/* Opens the array that describes the first dimension of another one. Returns a negative number if there is none. */
-static inline hid_t shim_h5_open_first_scale(hid_t array) {
+/* Opens the array that describes a dimension of another one. Returns a negative number if there is none. */
+static inline hid_t shim_h5_open_scale(hid_t array, int dimension) {
     if (H5Aexists(array, "DIMENSION_LIST") <= 0) return -1;
     hid_t attribute = H5Aopen(array, "DIMENSION_LIST", H5P_DEFAULT);
     hid_t space = H5Aget_space(attribute), type = H5Aget_type(attribute), scale = -1;
     hssize_t count = H5Sget_simple_extent_npoints(space);
-    if (H5Tget_class(type) == H5T_VLEN && count > 0) {
+    if (H5Tget_class(type) == H5T_VLEN && count > dimension) {
         hvl_t *lists = (hvl_t *)calloc((size_t)count, sizeof(hvl_t));
         if (H5Aread(attribute, type, lists) >= 0) {
-            if (lists[0].len > 0) scale = H5Rdereference2(array, H5P_DEFAULT, H5R_OBJECT, lists[0].p);
+            if (lists[dimension].len > 0) scale = H5Rdereference2(array, H5P_DEFAULT, H5R_OBJECT, lists[dimension].p);
             H5Dvlen_reclaim(type, space, H5P_DEFAULT, lists);
         }
         free(lists);

@@ -24,7 +24,7 @@ package struct ArrayData: Sendable {
         func field(_ named: Named) -> Field {
             Field(
                 name: named.name, sizes: Array(named.array.sizes.dropFirst()), kind: named.array.kind,
-                words: named.array.words)
+                words: named.array.words, mask: (named.array as? MaskedArray)?.mask)
         }
         (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
         (valueFields, conditionFields) = (values.map(field), conditions.map(field))
@@ -113,7 +113,7 @@ package struct ArrayData: Sendable {
             (form?.column(name) ?? ArrayFile.fieldName(name), own.joined(chosen, counts: series.counts))
         }
         self.init(
-            values: zip([series] + further, choice.values).map(named),
+            values: zip([series] + further, choice.values).map(named).map { ($0, MaskedArray($1) ?? $1) },
             conditions: zip(others, choice.conditions).map(named))
         if let other = (self.values + self.conditions).first(where: { $0.count != count }) {
             throw .countsDiffer(
@@ -124,7 +124,8 @@ package struct ArrayData: Sendable {
         }
         (self.form, isOfPar04) = (form, choice.contents.isOfPar04)
         origin = Origin(
-            fileCount: files.count,
+            fileCount: files.count, firstFile: files[0],
+            arrays: chosen == .last ? [] : choice.values + choice.conditions,
             sizes: series.areEqual && !series.first.isSingleNumber && form == nil ? series.first.sizes : [],
             isReversed: files.count == 1, otherLayout: other,
             notes: ([series] + further + others).compactMap(\.noteOnUnits) + notes)
@@ -146,7 +147,9 @@ package struct ArrayData: Sendable {
 
     /// Where the examples come from.
     private struct Origin: Sendable {
-        let fileCount: Int
+        let fileCount: Int, firstFile: String
+        /// The names of values and conditions there; empty if the examples are turned.
+        let arrays: [String]
         /// The sizes of the values in each file; empty if they differ.
         let sizes: [Int]
         /// True if `otherLayout` follows from MATLAB's order of the dimensions.
@@ -180,11 +183,26 @@ package struct ArrayData: Sendable {
             + (sizes.isEmpty ? "" : " of \(numbers(sizes))")
     }
 
+    /// What the files say about each field, by its name.
+    package var legends: [String: ArrayLegend] {
+        guard let origin, ArrayFile.expectedFormat(origin.firstFile) != .text else { return [:] }
+        let found = zip(origin.arrays, zip(valueFields + conditionFields, values + conditions)).map { name, own in
+            (own.0.name, ArrayLegend(of: name, in: origin.firstFile, unit: own.1.unit, sizes: own.0.sizes))
+        }
+        return Dictionary(found.filter { $1.unit != nil || !$1.axes.isEmpty }) { first, _ in first }
+    }
+
     /// What to do if the files leave a doubt about their meaning, and what was left out.
     package var doubts: [String] {
         let withGaps = (values + conditions).filter { $0.words?.contains("") == true }
         return [doubtAboutLayout].compactMap(\.self) + (origin?.notes ?? [])
             + withGaps.map { "\($0.name): its empty cells are a class of their own" }
+            + valueFields.compactMap { field in
+                field.mask.map {
+                    "\(field.name.onOneLine): \(NumberText.count($0.joined().count)) of its \(NumberText.count(field.width)) places "
+                        + "are masked, as they will be in samples"
+                }
+            }
     }
 
     private var doubtAboutLayout: String? {
@@ -272,12 +290,14 @@ extension ArrayData {
         }
 
         private func fault(_ number: Double, _ part: Int, _ example: Int, _ place: Int) -> DatasetError {
+            let array = parts[part].array
+            let position = array.width > 1 ? ", first at \(array.position(place))" : ""
             let kind = number.isFinite ? "values beyond 1e300" : "missing or infinite values"
             return .badArray(
-                name: parts[part].array.place(of: example),
-                problem:
-                    "it has \(kind)\(parts[part].width > 1 ? ", first in its number \(place)" : ""); put numbers in "
-                    + "their place, or leave such examples out")
+                name: array.place(of: example),
+                problem: array is MaskedArray && number.isNaN
+                    ? "it lacks other places than other examples do\(position); put numbers in the gaps, or mask the same places in all"
+                    : "it has \(kind)\(position); put numbers in their place, or leave such examples out")
         }
     }
 

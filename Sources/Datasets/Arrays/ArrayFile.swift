@@ -205,9 +205,12 @@ package enum ArrayFile {
 }
 
 extension ArrayFile {
-    /// Of several arrays that are no table, the one with the most numbers, and the others. Nil if the files need no such choice.
-    package static func largestArray(at path: String, conditions: [String]) throws(DatasetError) -> (
-        name: String, others: [String]
+    /// Of several arrays that are no table, those with the most numbers, and the others that have as many examples and are no
+    /// coordinates. Nil if the files need no such choice.
+    ///
+    /// Throws: if several are the largest, unless they have the same named dimensions. Equal sizes alone may be chance.
+    package static func largestArrays(at path: String, conditions: [String]) throws(DatasetError) -> (
+        names: [String], others: [String]
     )? {
         let file = try withRows(files(at: path))[0]
         do throws(DatasetError) {
@@ -215,14 +218,17 @@ extension ArrayFile {
             return nil
         } catch {
             guard case .severalArrays = error else { throw error }
-            let counts = try contents(of: file).arrays.filter { !conditions.contains($0) }.compactMap { name in
-                (try? openFile(file, array: name)).map { (name: name, count: $0.sizes.reduce(1, *)) }
+            let arrays = try contents(of: file).arrays.filter { !conditions.contains($0) }.compactMap { name in
+                (try? openFile(file, array: name)).map {
+                    (name: name, examples: $0.count, numbers: $0.count * $0.width)
+                }
             }
-            let most = counts.map(\.count).max()
-            let largest = counts.filter { $0.count == most }
-            // Arrays of equal sizes may be channels of one example, or have nothing to do with each other.
-            guard largest.count == 1 else { throw error }
-            return (largest[0].name, counts.map(\.name).filter { $0 != largest[0].name })
+            let most = arrays.map(\.numbers).max()
+            let largest = arrays.filter { $0.numbers == most }
+            let (names, axes) = (largest.map(\.name), Set(largest.map { dimensions(of: $0.name, in: file) }))
+            guard axes.count == 1, let shared = axes.first, names.count == 1 || !shared.isEmpty else { throw error }
+            let others = arrays.filter { $0.examples == largest[0].examples && !(names + shared).contains($0.name) }
+            return (names, others.map(\.name))
         }
     }
 }

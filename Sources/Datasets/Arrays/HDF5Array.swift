@@ -61,6 +61,12 @@ package final class HDF5Array: NumberArray {
 
     package var kind: NumberKind { conventions.kind }
 
+    /// Empty unless all dimensions have names.
+    var dimensionNames: [String] {
+        let names = Self.withLibrary { dimensions.indices.compactMap(HDF5Attributes(object: array).dimensionName) }
+        return names.count == dimensions.count ? names : []
+    }
+
     /// True if it holds texts. ``texts(_:)`` reads them.
     var holdsTexts: Bool { if case .text = type.element { true } else { false } }
 

@@ -31,16 +31,27 @@ struct HDF5Attributes {
 
     /// What the file says about the first dimension of the array. `grows` is true if more can be added along it.
     func firstDimension(grows: Bool) -> FirstDimension {
-        let other = shim_h5_open_first_scale(object)
+        let other = shim_h5_open_scale(object, 0)
         defer { if other >= 0 { H5Oclose(other) } }
         // A coordinate describes its own dimension.
         let scale = other < 0 && value("CLASS") == .text("DIMENSION_SCALE") ? object : other
         guard scale >= 0 else { return grows ? .counts : .unknown }
-        var buffer = [CChar](repeating: 0, count: 1024)
-        H5Iget_name(scale, &buffer, buffer.count)
-        let path = String(field: buffer)
         return FirstDimension(
-            name: path.split(separator: "/").last.map(String.init) ?? "", grows: grows,
+            name: Self.path(of: scale).split(separator: "/").last.map(String.init) ?? "", grows: grows,
             attribute: HDF5Attributes(object: scale).value)
+    }
+
+    /// The path of the array that describes a dimension; nil if none does.
+    func dimensionName(_ dimension: Int) -> String? {
+        let scale = shim_h5_open_scale(object, Int32(dimension))
+        guard scale >= 0 else { return nil }
+        defer { H5Oclose(scale) }
+        return String(Self.path(of: scale).dropFirst())
+    }
+
+    private static func path(of object: hid_t) -> String {
+        var buffer = [CChar](repeating: 0, count: 1024)
+        H5Iget_name(object, &buffer, buffer.count)
+        return String(field: buffer)
     }
 }

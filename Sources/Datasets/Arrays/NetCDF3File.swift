@@ -67,6 +67,10 @@ struct NetCDF3File {
 
     var names: [String] { variables.map(\.name) }
 
+    func dimensions(of name: String) -> [String]? {
+        variables.first { $0.name == name }?.dimensions.map { dimensions[$0].name }
+    }
+
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
         guard let variable = variables.first(where: { $0.name == name }) else {
             throw .noArray(path: file.path, wanted: name, found: names.joined(separator: ", "))

@@ -40,6 +40,11 @@ extension NumberArray {
     package var width: Int { sizes.dropFirst().reduce(1, *) }
 
     package func place(of example: Int) -> String { "\(name), example \(example) (counted from 0)" }
+
+    /// The indices of an example's number along each axis: `[3, 17]`.
+    func position(_ number: Int) -> String {
+        "\(sizes.indices.dropFirst().map { number / sizes[($0 + 1)...].reduce(1, *) % sizes[$0] })"
+    }
 }
 
 extension Range<Int> {

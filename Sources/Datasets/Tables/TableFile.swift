@@ -2,7 +2,7 @@ import CDMDZlib
 package import DMDFiles
 import Foundation
 
-/// Examples that are written to a file: a table of text, an npy or npz file, or an HDF5 file.
+/// Examples that are written to a file: a table of text, or a file of NumPy, NetCDF or HDF5.
 package struct TableFile {
     /// A field, and its numbers in some of the rows, one row after the other.
     package struct Column {
@@ -29,12 +29,14 @@ package struct TableFile {
     let count: Int
     /// How the data hold such a table; nil for an array for each column.
     let form: TableForm?
+    /// By the names of the columns. NetCDF files get them.
+    let legends: [String: ArrayLegend]
 
     /// The columns get the order that they have in `form`.
-    package init(_ columns: [Column], count: Int, form: TableForm? = nil) {
+    package init(_ columns: [Column], count: Int, form: TableForm? = nil, legends: [String: ArrayLegend] = [:]) {
         let places = Dictionary((form?.columns ?? []).enumerated().map { ($1, $0) }) { first, _ in first }
         self.columns = columns.sorted { places[$0.field.name] ?? .max < places[$1.field.name] ?? .max }
-        (self.count, self.form) = (count, form)
+        (self.count, self.form, self.legends) = (count, form, legends)
     }
 
     private static let textEndings = ["csv", "tsv", "tab", "txt", "dat"]
@@ -42,14 +44,14 @@ package struct TableFile {
     /// True if the extension of a path is that of a format.
     package static func canWrite(_ path: String) -> Bool {
         textEndings.contains(ArrayFile.ending(ofText: path))
-            || ["h5", "hdf5", "npy", "npz"].contains(FileExtension.of(path))
+            || ["h5", "hdf5", "nc", "npy", "npz"].contains(FileExtension.of(path))
     }
 
     /// Writes the file, whole or not at all, in the format of its extension; HDF5 if that is no other's.
     package func write(to path: String) throws(CheckpointError) {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             let ending = ArrayFile.ending(ofText: path)
-            guard Self.textEndings.contains(ending) || ending == "npy" || ending == "npz" else {
+            guard (Self.textEndings + ["nc", "npy", "npz"]).contains(ending) else {
                 guard withBooleans.writeHDF5(to: temporary) else {
                     throw .system(operation: "write", path: path, reason: "HDF5 refuses; is the disk full?")
                 }
@@ -65,6 +67,7 @@ package struct TableFile {
             }
             switch ending {
             case "npy": writeNPY(withBooleans.columns, isStructured: form != nil || columns.count > 1, write)
+            case "nc": writeNetCDF(write)
             case "npz": withBooleans.writeNPZ(write)
             default: writeText(dialect(ending: ending), write)
             }

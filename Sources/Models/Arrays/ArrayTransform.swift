@@ -170,6 +170,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
             guard let fields else { return true }
             return fields.allSatisfy { product($0.sizes) > 0 && $0.words?.isEmpty != true }
                 && fields.reduce(0) { $0 + product($1.sizes) } == Double(count)
+                && fields.allSatisfy { field in (field.mask ?? []).allSatisfy { $0.clamped(to: 0..<field.width) == $0 }
+                }
         }
         let columns = conditionColumns ?? areLogarithms.map { _ in ConditionColumn(range: 0...0) }
         return values.means.count == width && values.deviations.count == width

@@ -115,7 +115,7 @@ extension DataConfiguration.Source: ConfigurationValue {
 
 /// The names of arrays or columns. A configuration has a single one without brackets.
 package struct ArrayNames: ConfigurationValue, ExpressibleByArrayLiteral {
-    package let names: [String]
+    package var names: [String]
 
     package static var kind: String { "a name or a list of names" }
 

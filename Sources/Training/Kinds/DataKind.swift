@@ -55,7 +55,7 @@ package protocol DataKind: Sendable {
     func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables
 
     /// Up to `count` of the `examples` that ``open()`` returned, spread over all, in the networks' numbers. It writes nothing.
-    func sample(of examples: any ExampleSource, count: Int) throws -> [[Float]]
+    func sample(of examples: any ExampleSource, count: Int) throws -> DataSample
 
     /// The examples that no network learns, beside those that they do. By default there are none.
     func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)?
@@ -96,11 +96,10 @@ extension DataKind {
     }
     package var valuesAreBounded: Bool { false }
     package func transform() -> ArrayTransform? { nil }
-    package func sample(of examples: any ExampleSource, count: Int) -> [[Float]] {
+    package func sample(of examples: any ExampleSource, count: Int) -> DataSample {
         // Broken pictures are left out later too.
-        (0..<examples.count).spread(atMost: count).compactMap {
-            try? examples.examples([$0]).pixels
-        }
+        let pixels = (0..<examples.count).spread(atMost: count).compactMap { try? examples.examples([$0]).pixels }
+        return (pixels, observables(of: examples, sample: []))
     }
     package func heldOut(beside examples: any ExampleSource) -> (any ExampleSource)? { nil }
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
@@ -126,3 +125,6 @@ extension DataKind {
         ConfigurationRelation(key, others) { $0.kind is Self ? problem($0) : nil }
     }
 }
+
+/// Some examples in the networks' numbers, and observables that take as long as those of the run will.
+package typealias DataSample = (examples: [[Float]], observables: any ExampleObservables)

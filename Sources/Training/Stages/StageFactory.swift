@@ -24,6 +24,9 @@ package struct StageFactory {
         (denoiser, owner) = (Denoiser(configuration.network), configuration.owner(rank: rank, of: rankCount))
     }
 
+    /// Stands in for the observables of the run's kind, for examples that the run has not prepared.
+    package var observables: (any ExampleObservables)?
+
     private var seed: UInt64 { configuration.run.seed }
     private var studentSeed: UInt64 { configuration.distil.seed == 0 ? seed : configuration.distil.seed }
 
@@ -91,7 +94,8 @@ package struct StageFactory {
         let (examples, condition) = try images.sample(mostValues: count * size).batch
         let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(
-            configuration.kind.observables(of: images.source, sample: sample), examples: examples, condition,
+            observables ?? configuration.kind.observables(of: images.source, sample: sample), examples: examples,
+            condition,
             classes: network.labelCount <= Self.mostObservedClasses ? network.labelCount : 0)
     }
 }

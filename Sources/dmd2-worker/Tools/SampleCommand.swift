@@ -114,7 +114,7 @@ struct SampleCommand: ParsableCommand {
         }
         if let output, format == nil {
             throw ValidationError(
-                "--output \(output) does not end in .png, .tif, .safetensors or / for images, nor in .csv, .tsv, .txt, .csv.gz, .npy, .npz or .h5 for events"
+                "--output \(output) does not end in .png, .tif, .safetensors or / for images, nor in .csv, .tsv, .txt, .csv.gz, .npy, .npz, .nc or .h5 for events"
             )
         }
         if prompts.areGiven {
@@ -237,7 +237,9 @@ struct SampleCommand: ParsableCommand {
         let configuration = kind.configuration
         guard output == nil || format == .table, labels == nil else {
             throw CommandFailure(
-                .usage, "\(folder.path) makes arrays: end --output in .\(kind.sampleEnding), and leave --labels out")
+                .usage,
+                "\(folder.path) makes arrays: "
+                    + (labels == nil ? "end --output in .csv, .npy, .npz, .nc or .h5" : "leave --labels out"))
         }
         let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
         try configuration.checkIsNoInput(output)

@@ -151,7 +151,28 @@ extension ArrayKind {
                     [("data", data), ("teacher", teacher), ("student", student)].map { name, examples in
                         (name, examples.observables.map { $0[index] })
                     })
-            })
+            }
+        ) {
+            try zip(["Data", "Teacher", "Student"], maps(of: [heldOut, made.teacher, made.student], transform)).map {
+                try stage.samples.write($1, name: $0.lowercased(), $0)
+            }
+        }
+    }
+
+    /// A sheet for each set, with the first channel of its first examples. Black and white are the extremes in the first set's sheet.
+    /// Empty unless the examples are maps.
+    private func maps(of sets: [[ArrayData.Row]], _ transform: ArrayTransform) -> [Raster] {
+        let shape = ExampleShape(arraySizes: transform.sizes)
+        guard shape.gridSizes.count == 2, let places = shape.channelPlaces.first else { return [] }
+        let columns = min(8, max(1, 320 / shape.gridSizes[1]))
+        let shown = sets.map { $0.prefix(3 * columns).flatMap { row in places.map { row.values[$0] } } }
+        guard let low = shown[0].min(), let high = shown[0].max(), low < high else { return [] }
+        return shown.map { values in
+            let rows = (0..<values.count / places.count).map { $0 / columns }
+            return ImageGrid(columns: columns).draw(
+                values.map { Float(2 * ($0 - low) / (high - low) - 1) }, labels: rows, rows: 1 + (rows.last ?? 0),
+                height: shape.gridSizes[0], width: shape.gridSizes[1], channels: 1)
+        }
     }
 
     private static let mostHistograms = 100

@@ -13,6 +13,7 @@ import Foundation
 struct PreparedSource: Codable {
     let count: Int
     let form: TableForm?
+    let legends: [String: ArrayLegend]?
 }
 
 extension ArrayKind {
@@ -49,13 +50,14 @@ extension ArrayKind {
         return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) { prepared.only(training()) }
     }
 
-    package func sample(of examples: any ExampleSource, count: Int) throws -> [[Float]] {
+    package func sample(of examples: any ExampleSource, count: Int) throws -> DataSample {
         guard let arrays = (examples as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(examples)") }
         let indices = Array(Self.slices(of: arrays, mostNumbers: count * arrays.valueFields.width))
         let transform = try newTransform(for: arrays).0
-        return zip(indices, try arrays.rows(indices)).map {
+        let rows = zip(indices, try arrays.rows(indices)).map {
             transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)
         }
+        return (rows, ShapeObservables(configuration.network, decoding: transform.decoding(sigmaData: sigmaData)))
     }
 
     /// Neighbouring examples as the networks learn them. A transform that this version has learnt from them must give them back.
@@ -285,7 +287,8 @@ extension ArrayKind {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         try AtomicFile.write(
-            [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form))), to: sourceFile)
+            [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form, legends: arrays.legends))),
+            to: sourceFile)
         try AtomicFile.write(transform.json, to: transformFile)
     }
 

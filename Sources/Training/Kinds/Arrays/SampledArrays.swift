@@ -34,7 +34,13 @@ package struct SampledArrays {
             report(range.upperBound)
         }
         (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt))
-        let (fields, form) = (kind.fields(of: transform), kind.savedSource?.form)
+        let (fields, source) = (kind.fields(of: transform), kind.savedSource)
+        let form = source?.form
+        for (field, places) in zip(fields.values, fields.values.ranges) {
+            for first in stride(from: places.lowerBound, to: examples.count, by: fields.values.width) {
+                for place in (field.mask ?? []).joined() { examples[first + place] = .nan }
+            }
+        }
         func columns(_ fields: [Field], _ numbers: [Double], adjusting: (Field) -> Field) -> [TableFile.Column] {
             let width = fields.width
             return zip(fields, fields.ranges).map { field, places in
@@ -45,7 +51,8 @@ package struct SampledArrays {
         }
         let hasCurves = if case .columns = transform.scaling { true } else { false }
         let values = columns(fields.values, examples) {
-            Field(name: $0.name, sizes: $0.sizes, kind: hasCurves ? $0.kind : .float32, words: $0.words)
+            let kind = $0.mask == nil || $0.kind.isFloat ? $0.kind : .float64
+            return Field(name: $0.name, sizes: $0.sizes, kind: hasCurves ? kind : .float32, words: $0.words)
         }
         let known = columns(fields.conditions, Array(conditions.joined())) { field in
             // Beside a single array, each array of conditions has two dimensions, as the CaloChallenge's.
@@ -55,7 +62,7 @@ package struct SampledArrays {
                 name: field.name, sizes: sizes, kind: own.allSatisfy(field.kind.holds) ? field.kind : .float64,
                 words: field.words)
         }
-        table = TableFile(values + known, count: count, form: form)
+        table = TableFile(values + known, count: count, form: form, legends: source?.legends ?? [:])
     }
 
     /// Writes the file, whole or not at all, in the format of its extension.

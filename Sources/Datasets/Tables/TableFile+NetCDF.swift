@@ -1,0 +1,133 @@
+import DMDFiles
+
+extension TableFile {
+    /// Writes NetCDF's classic format with offsets of 64 bits, which all its readers know. Each example is a record.
+    ///
+    /// Source: NetCDF Classic Format Specification.
+    func writeNetCDF(_ write: ([UInt8]) -> Void) {
+        var header = NetCDFHeader(taken: columns.map(\.field.name))
+        var stored: [(width: Int, bytes: (Double) -> [UInt8])] = []
+        for column in columns {
+            let (field, legend) = (column.field, legends[column.field.name])
+            let sizes = field.sizes == [1] ? [] : field.sizes
+            var dimensions = [0]
+            for (index, size) in sizes.enumerated() {
+                let axis = legend.flatMap { $0.axes.count == sizes.count ? $0.axes[index] : nil }
+                dimensions.append(header.dimension(axis ?? .init(name: "\(field.name)_\(index)"), size: size))
+            }
+            guard let words = field.words?.map({ Array($0.utf8) }) else {
+                let type = NetCDFType(column.kind)
+                header.add(field.name, type, dimensions, attributes: legend?.unit.map { [("units", $0)] } ?? [])
+                stored.append((field.width, type.bytes))
+                continue
+            }
+            // So no part of a record needs padding.
+            let length = (words.map(\.count).max() ?? 0) / 4 * 4 + 4
+            dimensions.append(header.dimension(.init(name: field.name + "_length"), size: length))
+            header.add(field.name, .char, dimensions, attributes: [("_Encoding", "utf-8")])
+            stored.append((field.width, { words[Int($0)] + repeatElement(0, count: length - words[Int($0)].count) }))
+        }
+        write(header.bytes(recordCount: count))
+        for batch in (0..<count).batches(ofRowsOf: columns.map(\.field).width) {
+            let numbers = columns.map { $0.numbers(batch) }
+            for row in 0..<batch.count {
+                write(zip(stored, numbers).flatMap { $1[(row * $0.width)...].prefix($0.width).flatMap($0.bytes) })
+            }
+        }
+    }
+}
+
+private enum NetCDFType: Int {
+    case char = 2
+    case int = 4, float, double
+
+    init(_ kind: NumberKind) {
+        self = kind == .float32 ? .float : !kind.isFloat && (kind.byteCount < 4 || kind == .int32) ? .int : .double
+    }
+
+    var byteCount: Int { self == .char ? 1 : self == .double ? 8 : 4 }
+
+    func bytes(_ number: Double) -> [UInt8] {
+        switch self {
+        case .char: preconditionFailure("NetCDFType: a number as characters")
+        case .int: bigEndian(Int32(number))
+        case .float: bigEndian(Float(number).bitPattern)
+        case .double: bigEndian(number.bitPattern)
+        }
+    }
+}
+
+/// What comes before the records: dimensions, variables, and the numbers of the coordinates.
+private struct NetCDFHeader {
+    private struct Variable {
+        let name: String, type: NetCDFType, dimensions: [Int], attributes: [(String, String)]
+    }
+
+    /// The first counts the records, and so has the size 0.
+    private var dimensions: [(name: String, axis: ArrayLegend.Axis?, size: Int)] = []
+    private var coordinates: [Variable] = [], records: [Variable] = []
+    private var coordinateBytes: [UInt8] = []
+    private var taken: Set<String> = []
+    private var names: [String: String] = [:]
+
+    /// `taken` are the names of the variables in the records, which come before those of dimensions.
+    init(taken: [String]) {
+        for name in taken { names[name] = unique(name) }
+        dimensions = [(unique("example"), nil, 0)]
+    }
+
+    /// A name that NetCDF allows, and that nothing else has.
+    private mutating func unique(_ wanted: String) -> String {
+        var name = wanted.onOneLine.replacing("/", with: "_").replacing(/^[^\w]|\s$|^$/, with: "_")
+        while !taken.insert(name).inserted { name += "_" }
+        return name
+    }
+
+    /// The number of a dimension. Variables share those that are alike.
+    mutating func dimension(_ axis: ArrayLegend.Axis, size: Int) -> Int {
+        if let known = dimensions.firstIndex(where: { $0.axis == axis && $0.size == size }) { return known }
+        let (name, number) = (unique(axis.name), dimensions.count)
+        dimensions.append((name, axis, size))
+        if let numbers = axis.coordinates {
+            let attributes = axis.unit.map { [("units", $0)] } ?? []
+            coordinates.append(Variable(name: name, type: .double, dimensions: [number], attributes: attributes))
+            coordinateBytes += numbers.flatMap(NetCDFType.double.bytes)
+        }
+        return number
+    }
+
+    mutating func add(_ name: String, _ type: NetCDFType, _ dimensions: [Int], attributes: [(String, String)]) {
+        records.append(Variable(name: names[name] ?? name, type: type, dimensions: dimensions, attributes: attributes))
+    }
+
+    func bytes(recordCount: Int) -> [UInt8] {
+        func number(_ value: Int) -> [UInt8] { bigEndian(UInt32(value)) }
+        func text(_ text: String) -> [UInt8] {
+            number(text.utf8.count) + text.utf8 + repeatElement(0, count: -text.utf8.count & 3)
+        }
+        func list(_ tag: Int, _ items: [[UInt8]]) -> [UInt8] {
+            number(items.isEmpty ? 0 : tag) + number(items.count) + items.joined()
+        }
+        func header(firstByte: Int) -> [UInt8] {
+            let variables = coordinates + records
+            let places = variables.map { $0.dimensions.reduce($0.type.byteCount) { $0 * max(1, dimensions[$1].size) } }
+            let entries = zip(variables, places.consecutiveRanges).map { variable, bytes in
+                let attributes = variable.attributes.map { text($0) + number(NetCDFType.char.rawValue) + text($1) }
+                let parts = [
+                    text(variable.name), number(variable.dimensions.count), variable.dimensions.flatMap(number),
+                    list(12, attributes), number(variable.type.rawValue), number(bytes.count),
+                    bigEndian(firstByte + bytes.lowerBound),
+                ]
+                return Array(parts.joined())
+            }
+            let sizes = dimensions.map { text($0.name) + number($0.size) }
+            return [Array("CDF\u{2}".utf8), number(recordCount), list(10, sizes), list(12, []), list(11, entries)]
+                .flatMap(\.self)
+        }
+        return header(firstByte: header(firstByte: 0).count) + coordinateBytes
+    }
+}
+
+private func bigEndian(_ number: some FixedWidthInteger) -> [UInt8] {
+    withUnsafeBytes(of: number.bigEndian, Array.init)
+}
