@@ -168,19 +168,21 @@ package enum Rules {
         run.distil.ganMaxIndex = index(high / 8) + 1
         // Far above the data's patterns a teacher has nothing to say, and may have silenced its units for good.
         let first = min(2 * max(spectrum.leadingDeviation, deviation), highestStart)
-        let last = min(0.8 * deviation, first / 5)
+        let last = min(0.2 * deviation, first / 5)
         run.distil.studentSigmas = (0..<calls).map {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
         }
     }
 
-    /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones.
+    /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones. A student of several
+    /// calls has half, because each call learns from a part of the batch, and their errors add up.
     package static func setRates(_ run: inout RunConfiguration, weightCount: Int) {
         let (factor, usual) = (min(1, cbrt(2.5e5 / Double(weightCount))), run.withPresets)
         for rate: WritableKeyPath<RunConfiguration, Double> in [
             \.teacher.learningRate, \.imitate.learningRate, \.distil.studentLearningRate, \.distil.criticLearningRate,
         ] {
-            run[keyPath: rate] = rounded(usual[keyPath: rate] * factor)
+            let isHalved = rate == \.distil.studentLearningRate && run.distil.studentSigmas.count > 1
+            run[keyPath: rate] = rounded(usual[keyPath: rate] * factor / (isHalved ? 2 : 1))
         }
     }
 

@@ -83,6 +83,17 @@ struct RulesTests {
         #expect((1...1000).contains(run.distil.ganMaxIndex))
     }
 
+    @Test("A student of several calls has half the rate, and its critic the same")
+    func ratesOfCalls() {
+        let runs = [[3.0], [3, 1]].map { sigmas in
+            var run = RunConfiguration(name: "")
+            (run.distil.recipe, run.distil.studentSigmas) = (.short, sigmas)
+            Rules.setRates(&run, weightCount: 100_000)
+            return run.distil
+        }
+        #expect(runs.map(\.studentLearningRate) == [4e-4, 2e-4] && runs.map(\.criticLearningRate) == [2e-3, 2e-3])
+    }
+
     @Test("The stages fill the time, and a length that is given stays", arguments: [[], ["teacher.steps"]])
     func lengths(given: [String]) {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
