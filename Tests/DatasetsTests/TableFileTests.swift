@@ -100,7 +100,7 @@ struct TableFileTests {
         }
         try TableFile(columns, count: 4).write(to: folder.path + "/wind.h5")
         #expect { try ArrayData(path: folder.path + "/wind.h5", values: [], conditions: []) } throws: {
-            "\($0)".contains("u, v; name those to learn in data.values")
+            "\($0)".hasSuffix("u, v; name those to learn in data.values, as in --set 'data.values=[a, b]'")
         }
         #expect(try ArrayData(path: folder.path + "/wind.h5", values: ["u", "v"], conditions: []).sizes == [2, 2, 3])
         #expect(try ArrayData(path: folder.path + "/wind.h5", values: [], conditions: ["u"]).sizes == [2, 3])
