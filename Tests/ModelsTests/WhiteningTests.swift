@@ -21,11 +21,25 @@ struct WhiteningTests {
     @Test("Fully whitened rows have unit variances and no correlations")
     func rows() {
         let rows = Self.walks(12)
-        let whitening = Whitening(rows, sizes: [12], scales: rows[0].map { _ in 1 }, strength: 1)
+        let whitening = Whitening(
+            rows, sizes: [12], scales: rows[0].map { _ in 1 }, means: rows[0].map { _ in 0 }, strength: 1)
         let columns = (0..<12).map { column in rows.map { whitening.whitened($0)[column] } }
         for i in 0..<12 {
             for j in 0...i { #expect(abs(Self.dot(columns[i], columns[j]) / 600 - (i == j ? 1 : 0)) < 0.01) }
         }
+    }
+
+    @Test("Of the mean, only what chance explains is put back, and examples return", arguments: [Float(0), 50])
+    func chanceOfMean(slope: Float) {
+        let raw = Self.walks(24)
+        let noise = (0..<24).map { place in raw.reduce(0) { $0 + $1[place] } / 600 }
+        let examples = raw.map { zip($0, noise).map(-) }
+        let means = noise.enumerated().map { $1 + slope * Float($0 * $0 % 7) }
+        let whitening = Whitening(examples, sizes: [24], scales: means.map { _ in 1 }, means: means, strength: 1)
+        // The example that is 0 everywhere, or else the mean one.
+        let plain = whitening.whitened(means.map { slope == 0 ? -$0 : 0 })
+        #expect(plain.allSatisfy { abs($0) < 1e-4 })
+        #expect(zip(whitening.restored(whitening.whitened(raw[0])), raw[0]).allSatisfy { abs($0 - $1) < 2e-3 })
     }
 
     @Test(
@@ -34,7 +48,8 @@ struct WhiteningTests {
     func wayBack(sizes: [Int]) {
         let examples = Self.walks(sizes.reduce(1, *))
         let whitening = Whitening(
-            examples, sizes: sizes, scales: examples[0].indices.map { 1 / Float(1 + $0 % 3) }, strength: 0.6)
+            examples, sizes: sizes, scales: examples[0].indices.map { 1 / Float(1 + $0 % 3) },
+            means: examples[0].map { _ in 0 }, strength: 0.6)
         #expect(whitening.fits(width: examples[0].count) && !whitening.fits(width: examples[0].count + 1))
         let (x, y) = (examples[0], examples[1])
         #expect(zip(whitening.restored(whitening.whitened(x)), x).allSatisfy { abs($0 - $1) < 2e-3 })

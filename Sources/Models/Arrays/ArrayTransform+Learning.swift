@@ -114,6 +114,7 @@ extension ArrayTransform {
                     sample.enumerated().map { curves.encoded(ordered($1.values), number: $0, sigmaData: 1) },
                     sizes: places == nil ? sizes : detector?.grid ?? [curves.width],
                     scales: isRow ? [Float](repeating: 1, count: curves.width) : curves.relativeDeviations(shape),
+                    means: isRow ? [Float](repeating: 0, count: curves.width) : curves.relativeMeans(shape),
                     strength: strength)
             }
         }

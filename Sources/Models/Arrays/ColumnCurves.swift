@@ -117,6 +117,17 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         zip(deviations, channelDeviations(shape)).map { $0 == 0 ? 1 : Float(max(0.1, $0 / $1)) }
     }
 
+    /// How far the mean of each column is from that of its channel, in the channel's deviations.
+    func relativeMeans(_ shape: ExampleShape) -> [Float] {
+        var means = warpedValues([Float](repeating: 0, count: width), sigmaData: 1, units: channelDeviations(shape))
+            .values
+        for places in shape.channelPlaces {
+            let mean = places.reduce(0) { $0 + Double(means[$1]) } / Double(places.count)
+            for place in places { means[place] -= Float(mean) }
+        }
+        return means
+    }
+
     /// The values of a row before they are rounded and their logarithms undone, in the given units, and their derivatives.
     func warpedValues(_ row: [Float], sigmaData: Float, units: [Double]) -> (values: [Float], slopes: [Float]) {
         var (values, slopes) = (row, row)

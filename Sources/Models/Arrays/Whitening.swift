@@ -7,7 +7,7 @@ import Foundation
 /// The patterns are products of the principal axes of each dimension, so time and size grow with the sides of an example, and
 /// not with the square of its numbers. The result is turned back, and neighbours stay neighbours.
 ///
-/// Formula: y = U diag(gains) Uᵀ (scales x), with U the Kronecker product of the bases, and gains ∝ variance^(-strength / 2).
+/// Formula: y = U diag(gains) Uᵀ (scales x + offsets), with U the Kronecker product of the bases, and gains ∝ variance^(-strength / 2).
 ///
 /// Every rank learns it by itself and must get the same bits, so it uses no library that chooses its code by the processor.
 package struct Whitening: Sendable, Equatable, Codable {
@@ -16,17 +16,22 @@ package struct Whitening: Sendable, Equatable, Codable {
     /// For each dimension `[size, size]`, a pattern in each row; empty for one that stays as it is.
     private let bases: [Packed<Float>]
     private let scales: Packed<Float>, gains: Packed<Float>
+    /// The part of the examples' mean that is chance. Without it, even a flat example would have a fine pattern.
+    private let offsets: Packed<Float>
 
     private static let longestAxis = 256
     /// Weaker patterns than this share of the mean variance are not raised further.
     private static let leastVariance = 1e-4
+    /// The standard errors up to which the mean of a pattern is taken for chance.
+    private static let mostChance = 4.0
     /// The numbers from which the bases are learnt.
     private static let mostNumbers = 1 << 21
 
     /// Learns it from examples whose numbers have the mean 0. The results have a root mean square of 1.
     ///
-    /// `scales` make the numbers of neighbouring places comparable. A `strength` of 1 makes all patterns equally strong.
-    init(_ examples: [[Float]], sizes: [Int], scales: [Float], strength: Double) {
+    /// `scales` make the numbers of neighbouring places comparable, and `means` have been subtracted from them, in the same units.
+    /// A `strength` of 1 makes all patterns equally strong.
+    init(_ examples: [[Float]], sizes: [Int], scales: [Float], means: [Float], strength: Double) {
         let sizes = sizes.filter { $0 > 1 }.flatMap(Self.blocks)
         let scaled = examples.map { zip($0, scales).map(*) }
         let some = scaled.prefix(max(50, Self.mostNumbers / scales.count))
@@ -40,6 +45,10 @@ package struct Whitening: Sendable, Equatable, Codable {
                 variances[place] += Double(value * value) / Double(examples.count)
             }
         }
+        let chance = zip(Self.turned(means, sizes, bases, back: false), variances).map { mean, variance in
+            Double(abs(mean)) < Self.mostChance * (variance / Double(examples.count)).squareRoot() ? mean : 0
+        }
+        offsets = Packed(Self.turned(chance, sizes, bases, back: true))
         let mean = variances.reduce(0, +) / Double(variances.count)
         let raised = variances.map { mean > 0 ? pow(max($0 / mean, Self.leastVariance), -strength / 2) : 1 }
         let square = zip(variances, raised).reduce(0) { $0 + $1.0 * $1.1 * $1.1 } / Double(variances.count)
@@ -50,12 +59,17 @@ package struct Whitening: Sendable, Equatable, Codable {
     func fits(width: Int) -> Bool {
         sizes.allSatisfy { 1...width ~= $0 } && sizes.reduce(1) { $0 * Double($1) } == Double(width)
             && bases.count == sizes.count && zip(bases, sizes).allSatisfy { [0, $1 * $1].contains($0.numbers.count) }
+            && offsets.numbers.count == width
             && [scales, gains].allSatisfy { $0.numbers.count == width && $0.numbers.allSatisfy { $0 > 0 } }
     }
 
-    func whitened(_ example: [Float]) -> [Float] { filtered(zip(example, scales.numbers).map(*), *) }
+    func whitened(_ example: [Float]) -> [Float] {
+        filtered(zip(zip(example, scales.numbers).map(*), offsets.numbers).map(+), *)
+    }
 
-    func restored(_ whitened: [Float]) -> [Float] { zip(filtered(whitened, /), scales.numbers).map(/) }
+    func restored(_ whitened: [Float]) -> [Float] {
+        zip(zip(filtered(whitened, /), offsets.numbers).map(-), scales.numbers).map(/)
+    }
 
     /// The gradient by the whitened numbers, given that by the restored ones.
     func gradient(ofRestored gradient: [Float]) -> [Float] { filtered(zip(gradient, scales.numbers).map(/), /) }
@@ -73,7 +87,8 @@ package struct Whitening: Sendable, Equatable, Codable {
             }
         }
         let patterns = graph(.divide, turned(whitened, back: false, &graph), graph.constant(gains.numbers))
-        return graph(.divide, turned(patterns, back: true, &graph), graph.constant(scales.numbers))
+        let scaled = graph(.subtract, turned(patterns, back: true, &graph), graph.constant(offsets.numbers))
+        return graph(.divide, scaled, graph.constant(scales.numbers))
     }
 
     @inline(always)

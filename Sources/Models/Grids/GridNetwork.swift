@@ -15,6 +15,10 @@ struct GridNetwork: Backbone {
     let features: [Feature]
     var embeddingChannels: Int { map.channels }
 
+    /// Slows the learning of the positions. Each has only one place of an example to learn from, so at the full rate it is mostly
+    /// noise, which every sample then bears as the same fine pattern.
+    private static let positionScale: Float = 0.06
+
     private let timeScale: Float
     private let waveCount: Int
     private let patches: Selection, values: Selection
@@ -156,7 +160,8 @@ struct GridNetwork: Backbone {
     func callAsFunction(
         _ x: Variable, _ embedding: Embedding, features wanted: [Feature], wantsOutput: Bool, _ weights: BoundWeights
     ) -> [Variable] {
-        let start = levels[0].image(convert(eachSample(weights[positions], count: x.shape[0]), to: weights.precision))
+        let places = scale(weights[positions], by: Self.positionScale)
+        let start = levels[0].image(convert(eachSample(places, count: x.shape[0]), to: weights.precision))
         var stream = input(levels[0].image(patches(x)), weights, adding: start)
         var states: [Variable] = []
         for (index, level) in levels.enumerated() {
