@@ -9,7 +9,7 @@ struct MaskedArray: NumberArray {
     /// The median of the first example.
     private let filler: Double
 
-    /// Nil if the first and the last example have no missing place in common. Only then does it read more than the first.
+    /// Nil if the first and the last example have no missing place in common. It reads the last only if the first has gaps.
     init?(_ array: any NumberArray) {
         guard array.sizes.count > 2, let first = try? array.examples(0..<1), first.contains(where: \.isNaN),
             let last = try? array.examples(array.count - 1..<array.count)
