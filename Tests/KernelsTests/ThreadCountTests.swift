@@ -46,6 +46,21 @@ import Testing
         }
     }
 
+    @Test("All threads flush subnormal results, and only while they are told to")
+    func subnormals() async {
+        await #expect(processExitsWith: .success) {
+            ThreadPool.configure(threadCount: 2)
+            let count = 200_000
+            func subnormalCount() -> Int {
+                var results = [Float](repeating: 1, count: count)
+                Elementwise.scale([Float](repeating: 1e-30, count: count), by: 1e-10, into: &results, count: count)
+                return results.count(where: \.isSubnormal)
+            }
+            #expect(Subnormals.flushed(if: true, subnormalCount) == 0)
+            #expect(Subnormals.flushed(if: false, subnormalCount) == count)
+        }
+    }
+
     @Test(
         "Attention in bfloat16 gives equal bits at one and at two threads, each time",
         .enabled(if: Processor.hasBFloat16, "needs AVX512-BF16"))

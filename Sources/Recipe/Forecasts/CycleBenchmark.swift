@@ -85,6 +85,7 @@ package struct CycleBenchmark {
         let settings = configuration.distil
         let stage = try makeStage()
         let steps = StageSteps(stage, configuration.launch.reduction, communicator)
+        steps.flushesSubnormals = configuration.flushesSubnormals
         var (step, lastCriticLoss) = (0, 0.0)
         func runCycle() throws {
             for turn in 0..<settings.ratio.typical {

@@ -130,6 +130,10 @@ extension RunConfiguration {
             "precision.critic", \.precision.critic, .any,
             "number format of the critic's activations; its discriminator always computes in float32",
             binding: .stage(.distil)),
+        ConfigurationKey(
+            "precision.flushesSubnormals", \.flushesSubnormals, .any,
+            "true = subnormal results of a training step are 0; Intel's processors are slow with them",
+            binding: .stage(.teacher)),
     ]
 
     private static let teacherKeys: [ConfigurationKey<Self>] = [

@@ -21,6 +21,8 @@ package struct RunConfiguration: ConfigurationFile {
 
     /// The number formats in which the networks compute.
     package var precision = PrecisionConfiguration()
+    /// It is not in `precision`, which falls back to float32 as a whole.
+    package var flushesSubnormals = true
 
     /// The stage that trains the teacher.
     package var teacher = TeacherConfiguration()
@@ -137,5 +139,6 @@ extension RunConfiguration {
         FormerDefault("data.examples", upTo: 3, "first"),
         FormerDefault("data.transform", upTo: 4, "linear"),
         FormerDefault("coordinator.setbacks", upTo: 4, "0"),
+        FormerDefault("precision.flushesSubnormals", upTo: 4, "false"),
     ]
 }

@@ -1,5 +1,6 @@
 package import DMDCommunication
 package import DMDCoordination
+import DMDKernels
 import DMDRuns
 package import DMDTensors
 
@@ -20,6 +21,8 @@ package final class StageSteps {
     private let overlaps: Bool
     /// What all learning rates are multiplied by.
     package var rateFactor: Float = 1
+    /// See ``Subnormals``.
+    package var flushesSubnormals = false
     /// The metrics of each update of this step that is complete.
     private var completed: [Metrics] = []
 
@@ -50,6 +53,10 @@ package final class StageSteps {
     ///
     /// If the caller names the `next` step's kind, it must take that step next.
     package func take(_ step: Int, _ kind: StepKind, next: StepKind? = nil) throws -> Metrics {
+        try Subnormals.flushed(if: flushesSubnormals) { try compute(step, kind, next: next) }
+    }
+
+    private func compute(_ step: Int, _ kind: StepKind, next: StepKind?) throws -> Metrics {
         defer { agenda.abandon() }
         completed = []
         stage.readAhead(step: step + 1, microbatches: reduction.ownMicrobatches)
