@@ -133,7 +133,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "precision.flushesSubnormals", \.flushesSubnormals, .any,
             "true = subnormal results of a training step are 0; Intel's processors are slow with them",
-            binding: .stage(.teacher)),
+            binding: .stage(.teacher), before: "false"),
     ]
 
     private static let teacherKeys: [ConfigurationKey<Self>] = [
