@@ -36,7 +36,7 @@ struct SharedOptimizerTests {
 
     /// Takes some of the steps, and returns all metrics and the hash of the weights.
     private static func train(_ stage: any TrainingStage, _ range: Range<Int>, _ link: any Link) throws -> [String] {
-        let steps = StageSteps(stage, .stable, link: link)
+        let steps = StageSteps(stage, RunConfiguration(name: "test"), link: link)
         let metrics = try range.flatMap {
             try steps.take($0, kinds[$0], next: $0 + 1 < range.upperBound ? kinds[$0 + 1] : nil)
         }

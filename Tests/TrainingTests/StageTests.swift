@@ -170,7 +170,7 @@ private func criticPull() throws {
         let stage = try TinyRun {
             ($0.distil.criticPull, $0.distil.studentLearningRate, $0.distil.criticLearningRate) = (pull, 0.1, 0)
         }.distillationStage()
-        _ = try StageSteps(stage, .stable, SelfCommunicator()).take(0, .criticAndStudent)
+        _ = try StageSteps(stage, RunConfiguration(name: "test"), SelfCommunicator()).take(0, .criticAndStudent)
         return (
             stage.networks[0].optimizer.weights.values.elements, stage.networks[1].optimizer.weights.values.elements
         )

@@ -84,8 +84,7 @@ package struct CycleBenchmark {
         ThreadPool.configure(threadCount: configuration.launch.threadsPerRank)
         let settings = configuration.distil
         let stage = try makeStage()
-        let steps = StageSteps(stage, configuration.launch.reduction, communicator)
-        steps.flushesSubnormals = configuration.flushesSubnormals
+        let steps = StageSteps(stage, configuration, communicator)
         var (step, lastCriticLoss) = (0, 0.0)
         func runCycle() throws {
             for turn in 0..<settings.ratio.typical {

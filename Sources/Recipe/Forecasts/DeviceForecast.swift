@@ -58,7 +58,7 @@ package struct DeviceForecast: Encodable, Sendable {
             NetworkDevice.ofDryRun = device.map { NetworkDevice($0) }
             defer { NetworkDevice.ofDryRun = nil }
             let stage = try makeStage()
-            let training = StageSteps(stage, configuration.launch.reduction, SelfCommunicator())
+            let training = StageSteps(stage, configuration, SelfCommunicator())
             for (index, kind) in steps.enumerated() { _ = try training.take(index, kind) }
             (name, lasting) = (stage.name, device?.memory?.usedByteCount ?? 0)
         }

@@ -100,7 +100,7 @@ package struct ScaleBenchmark {
         let factory = StageFactory(
             configuration, precision: configuration.precision, rank: link.rank, of: link.machines.rankCount)
         let stage = try training.makeStage(training.teacherWeights(factory.denoiser), factory)
-        let steps = StageSteps(stage, configuration.launch.reduction, link: link)
+        let steps = StageSteps(stage, configuration, link: link)
         func kind(_ step: Int) -> StepKind { step.isMultiple(of: ratio) ? .criticAndStudent : .criticOnly }
         // The first step also packs the teacher and fills the pool.
         _ = try steps.take(0, kind(0), next: kind(1))

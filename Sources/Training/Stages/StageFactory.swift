@@ -70,7 +70,7 @@ package struct StageFactory {
     /// The student's start, trained in this process and in memory. Nil if the run has no stage `imitate`.
     package func imitated(_ trained: NetworkWeights, _ examples: any ExampleSource) throws -> NetworkWeights? {
         guard configuration.imitate.steps > 0 else { return nil }
-        let steps = StageSteps(imitation(of: trained, examples), configuration.launch.reduction, SelfCommunicator())
+        let steps = StageSteps(imitation(of: trained, examples), configuration, SelfCommunicator())
         for step in 0..<configuration.imitate.steps { _ = try steps.take(step, .single) }
         return try steps.result()
     }

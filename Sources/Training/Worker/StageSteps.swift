@@ -21,17 +21,17 @@ package final class StageSteps {
     private let overlaps: Bool
     /// What all learning rates are multiplied by.
     package var rateFactor: Float = 1
-    /// See ``Subnormals``.
-    package var flushesSubnormals = false
+    private let flushesSubnormals: Bool
     /// The metrics of each update of this step that is complete.
     private var completed: [Metrics] = []
 
-    package init(_ stage: any TrainingStage, _ mode: ReductionMode, link: any Link) {
+    package init(_ stage: any TrainingStage, _ run: RunConfiguration, link: any Link) {
         let networks = stage.networks.map {
             SummedNetwork($0.optimizer, rankCount: link.machines.rankCount, metricCount: $0.metricNames.count)
         }
-        self.stage = stage
-        reduction = GradientReduction(mode, of: networks, microbatchCount: stage.microbatches, link: link)
+        (self.stage, flushesSubnormals) = (stage, run.flushesSubnormals)
+        reduction = GradientReduction(
+            run.launch.reduction, of: networks, microbatchCount: stage.microbatches, link: link)
         // A device computes a pass in one piece.
         overlaps = link.machines.ranks.count > 1 && stage.networks.allSatisfy { $0.optimizer.weights.device == nil }
         for (index, network) in stage.networks.enumerated() where overlaps {
@@ -43,8 +43,8 @@ package final class StageSteps {
     }
 
     /// For ranks on one machine.
-    package convenience init(_ stage: any TrainingStage, _ mode: ReductionMode, _ communicator: any Communicator) {
-        self.init(stage, mode, link: CommunicatorLink(communicator))
+    package convenience init(_ stage: any TrainingStage, _ run: RunConfiguration, _ communicator: any Communicator) {
+        self.init(stage, run, link: CommunicatorLink(communicator))
     }
 
     /// Takes one step. For each network that it updates, it computes the gradients of this rank's microbatches, sums

@@ -215,8 +215,7 @@ package final class Worker {
         let nodes = try nodePlace(of: stage, state)
         let start = try restore(stage, state, nodes, bindings: bindings)
         let link = CommunicatorLink(communicator, Machines(names: try fromAllRanks(nodeName)))
-        let steps = StageSteps(stage, configuration.launch.reduction, link: link)
-        steps.flushesSubnormals = configuration.flushesSubnormals
+        let steps = StageSteps(stage, configuration, link: link)
         if !start.isComplete || !stage.isFinished(at: start.step, stopAfter: configuration.run.stopAfter) {
             try lead?.beginStage(declaration(of: stage, startStep: start.step))
             if start.step == 0 { try drawSamples(of: stage, steps, step: 0) }

@@ -123,7 +123,7 @@ package struct GanWeightCalibration {
     private func measure(
         _ stage: DistillationStage, weight: Double, steps: Int, _ report: (_ step: Int) -> Void
     ) throws -> Round {
-        let training = StageSteps(stage, configuration.launch.reduction, SelfCommunicator())
+        let training = StageSteps(stage, configuration, SelfCommunicator())
         var history = StudentHistory()
         for step in 0..<steps {
             for (name, value) in try training.take(step, schedule.kind(of: step)) {

@@ -132,7 +132,7 @@ struct StepWorkTests {
             #expect(StoragePool.allocatedByteCount == 0)
             let stage = try TinyRun().distillationStage()
             let before = StoragePool.allocatedByteCount
-            let steps = StageSteps(stage, .stable, SelfCommunicator())
+            let steps = StageSteps(stage, RunConfiguration(name: "test"), SelfCommunicator())
             for step in 0..<3 { _ = try steps.take(step, step == 0 ? .criticAndStudent : .criticOnly) }
             let taken = StoragePool.allocatedByteCount - before
             // The stage has four microbatches' images and draws at once.

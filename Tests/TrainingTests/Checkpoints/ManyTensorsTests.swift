@@ -40,7 +40,7 @@ private final class ManyTensors: TrainingStage {
 
     /// Collective.
     func weightsHash(_ communicator: any Communicator) throws -> String {
-        try StageState(self).weightsHash(StageSteps(self, .stable, communicator))
+        try StageState(self).weightsHash(StageSteps(self, RunConfiguration(name: "test"), communicator))
     }
 
     func updates(of kind: StepKind) -> [Int] { [] }
