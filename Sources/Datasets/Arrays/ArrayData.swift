@@ -24,7 +24,7 @@ package struct ArrayData: Sendable {
         func field(_ named: Named) -> Field {
             Field(
                 name: named.name, sizes: Array(named.array.sizes.dropFirst()), kind: named.array.kind,
-                words: named.array.words, mask: (named.array as? MaskedArray)?.mask)
+                words: named.array.words, mask: named.array.mask)
         }
         (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
         (valueFields, conditionFields) = (values.map(field), conditions.map(field))
@@ -295,7 +295,7 @@ extension ArrayData {
             let kind = number.isFinite ? "values beyond 1e300" : "missing or infinite values"
             return .badArray(
                 name: array.place(of: example),
-                problem: array is MaskedArray && number.isNaN
+                problem: array.mask != nil && number.isNaN
                     ? "it lacks other places than other examples do\(position); put numbers in the gaps, or mask the same places in all"
                     : "it has \(kind)\(position); put numbers in their place, or leave such examples out")
         }

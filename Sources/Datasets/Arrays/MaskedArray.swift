@@ -4,8 +4,7 @@ import DMDFiles
 /// constant number, which leaves the networks nothing to learn there.
 struct MaskedArray: NumberArray {
     private let array: any NumberArray
-    /// The missing places of an example, ascending.
-    let mask: [Range<Int>]
+    private let missing: [Range<Int>]
     /// The median of the first example.
     private let filler: Double
 
@@ -17,20 +16,21 @@ struct MaskedArray: NumberArray {
         let (places, numbers) = (first.indices.filter { first[$0].isNaN && last[$0].isNaN }, first.filter(\.isFinite))
         guard !places.isEmpty, !numbers.isEmpty else { return nil }
         (self.array, filler) = (array, numbers.sorted()[numbers.count / 2])
-        mask = Array(RangeSet(places, within: first).ranges)
+        missing = Array(RangeSet(places, within: first).ranges)
     }
 
     var name: String { array.name }
     var sizes: [Int] { array.sizes }
     var kind: NumberKind { array.kind }
     var unit: String? { array.unit }
+    var mask: [Range<Int>]? { missing }
     func place(of example: Int) -> String { array.place(of: example) }
 
     /// NaN stands wherever an example's gaps differ from the mask, so that no number under it is lost unnoticed.
     func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
         var numbers = try array.examples(range)
         for start in stride(from: 0, to: numbers.count, by: width) {
-            for place in mask.joined() { numbers[start + place] = numbers[start + place].isNaN ? filler : .nan }
+            for place in missing.joined() { numbers[start + place] = numbers[start + place].isNaN ? filler : .nan }
         }
         return numbers
     }

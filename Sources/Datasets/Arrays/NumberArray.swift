@@ -18,6 +18,8 @@ package protocol NumberArray: Sendable {
     var firstDimension: FirstDimension { get }
     /// The unit of the numbers, as the file names it; nil if it does not.
     var unit: String? { get }
+    /// The places that are missing in all examples, ascending; nil if there are none.
+    var mask: [Range<Int>]? { get }
 
     /// Reads neighbouring examples, one after the other. The last dimension runs fastest.
     ///
@@ -34,6 +36,7 @@ extension NumberArray {
     package var isReversed: Bool { false }
     package var firstDimension: FirstDimension { .unknown }
     package var unit: String? { nil }
+    package var mask: [Range<Int>]? { nil }
 
     package var count: Int { sizes[0] }
     /// How many numbers one example has.
