@@ -11,7 +11,7 @@ import Testing
 private struct RandomTable {
     enum Kind: CaseIterable {
         case constant, counts, codes, largeWhole, signed, positive, negative, bounded, tiny, huge, magnitudes, heavy
-        case time, mostlyEmpty, signedAndEmpty, saturated, marked, classes
+        case time, mostlyEmpty, signedAndEmpty, saturated, marked, classes, cents, narrowSteps
     }
 
     let kinds: [Kind]
@@ -60,6 +60,8 @@ private struct RandomTable {
         case .signedAndEmpty: Double.random(in: 0..<1, using: &random) < 0.7 ? 0 : normal
         case .saturated: min(1.5, normal)
         case .marked: v < 0.1 ? 1e30 : u
+        case .cents: (-3000 * log(u)).rounded() / 100
+        case .narrowSteps: Double(Float((60 * normal).rounded() / 200))
         case .classes: (3 * u * v).rounded(.down)
         }
     }
@@ -79,8 +81,10 @@ private struct RandomTable {
             let (least, most, seen) = (data.min() ?? 0, data.max() ?? 0, Set(data))
             let nearest = data.map(abs).filter { $0 > 0 }.min() ?? .infinity
             let (areWhole, areMany) = (data.allSatisfy { $0 == $0.rounded() }, rows.count >= 500)
+            let steps: Double = [.cents: 100, .narrowSteps: 200][kind] ?? 0
             let wrong = samples.map { $0[column] }.first { value in
                 !(least...most).contains(value) || areWhole && value != value.rounded()
+                    || abs(value * steps - (value * steps).rounded()) > 0.01
                     || isRow && areMany && [.codes, .classes].contains(kind) && !seen.contains(value)
                     || kind == .mostlyEmpty && value != 0 && value < nearest
             }
@@ -121,7 +125,8 @@ struct ColumnNatureTests {
                 // float32 has 7 digits, of which a steep part of a curve takes up to 3.
                 let (absolute, relative): (Double, Double) =
                     switch kind {
-                    case .constant, .counts, .largeWhole, .classes: (0, 0)
+                    case .constant, .counts, .largeWhole, .classes, .cents: (0, 0)
+                    case .narrowSteps: (0, 1e-7)
                     case .codes: (0, isMap ? 1e-5 : 0)
                     case .tiny, .huge: (0, 1e-3)
                     // In a map, the lowest hundredth is below the floor of the logarithm.
@@ -186,7 +191,7 @@ struct ColumnNatureTests {
         }
     }
 
-    private static let exportedSeeds = 0..<UInt64(18), sampleCount = 200
+    private static let exportedSeeds = 0..<UInt64(RandomTable.Kind.allCases.count), sampleCount = 200
 
     private func conditions(of table: RandomTable) -> [[Double]] {
         (0..<Self.sampleCount).map { table.rows[$0 % table.rows.count].conditions }

@@ -272,7 +272,7 @@ extension ArrayTransform {
         let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
         return { row in
             let (values, slopes) = curves.warpedValues(
-                whitening?.restored(row) ?? row, sigmaData: sigmaData, units: units)
+                whitening?.restored(row) ?? row, sigmaData: sigmaData, units: units, rounds: true)
             return Observation(values) {
                 let gradient = zip($0, slopes).map(*)
                 return whitening?.gradient(ofRestored: gradient) ?? gradient

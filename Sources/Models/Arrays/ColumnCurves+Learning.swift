@@ -35,7 +35,8 @@ extension ColumnCurves {
             let first = Int32(segments.count)
             func column() -> Column {
                 Column(
-                    first: first, last: max(first, Int32(segments.count - 1)), rounds: survey.areWhole ? 1 : 0,
+                    first: first, last: max(first, Int32(segments.count - 1)),
+                    stepsPerUnit: survey.rounding.stepsPerUnit,
                     floor: floor,
                     scale: scale)
             }
@@ -133,12 +134,34 @@ private struct Tally {
     }
 }
 
+/// The coarsest step of up to six decimals of which all values are multiples, in float64 or in float32.
+private struct Rounding {
+    private var steps = 1.0, largestSize = 0.0
+
+    private static let divisors = (0...6).flatMap { twos in
+        (0...6).map { fives in pow(2, Double(twos)) * pow(5, Double(fives)) }
+    }.sorted()
+
+    /// See ``ColumnCurves/Column/stepsPerUnit``. float64 must be able to count the steps.
+    var stepsPerUnit: Double { steps > 1 && largestSize * steps > 0x1p50 ? 0 : steps }
+
+    mutating func add(_ value: Double) {
+        func fits(_ steps: Double) -> Bool {
+            let nearest = (value * steps).rounded() / steps
+            return value == nearest || value == Double(Float(nearest))
+        }
+        largestSize = max(largestSize, abs(value))
+        guard steps > 0, !fits(steps) else { return }
+        steps = Self.divisors.first { $0.truncatingRemainder(dividingBy: steps) == 0 && fits($0) } ?? 0
+    }
+}
+
 /// What all values of a column are like.
 private struct Survey {
     let scale: ColumnScale
     /// The curve of the sample's ranks; empty for a column that is only standardised.
     let ranks: [Segment]
-    private(set) var areWhole = true
+    private(set) var rounding = Rounding()
     /// The values that no segment of `ranks` has.
     private var uncovered: Set<Double> = []
     private var least = Double.infinity, most = -Double.infinity
@@ -151,7 +174,7 @@ private struct Survey {
     init(scale: ColumnScale, ranks: [Segment]) { (self.scale, self.ranks) = (scale, ranks) }
 
     mutating func add(_ value: Double) {
-        areWhole = areWhole && value == value.rounded()
+        rounding.add(value)
         guard ranks.isEmpty else {
             let segment = ranks[(0...ranks.count - 1).lastOrFirst { ranks[$0].low <= value }]
             if value < segment.low || value > segment.high { uncovered.insert(value + 0) }
@@ -197,8 +220,8 @@ private struct Survey {
     /// its values. Others get it for the larger half.
     func floor(_ kind: ArrayTransform.Kind, sample: [Double]) -> Double {
         guard kind != .linear, hasInnerValues else { return 0 }
-        let found = sample.map(abs).filter { $0 > 0 }.sorted()
-        let sizes = found.isEmpty ? [min(leastPositive, -mostNegative)] : found
+        // A small sample can miss the least size by many magnitudes.
+        let sizes = [min(leastPositive, -mostNegative)] + sample.map(abs).filter { $0 > 0 }.sorted().dropFirst()
         let spansMagnitudes = kind == .log || sizes[3 * sizes.count / 4] > 30 * sizes[sizes.count / 4]
         guard spansMagnitudes || scale.hasHeavyTail(in: least...most) else { return 0 }
         let floor = sizes[sizes.count / (spansMagnitudes && (least >= 0 || most <= 0) ? 100 : 2)]

@@ -2,7 +2,7 @@ import DMDTensors
 import Foundation
 
 /// For each number of an example, a rising curve from a standardised z to the numbers of the data. It has only values that the
-/// column can have, so any output of a network keeps sign, bounds, whole numbers, exact zeros and classes.
+/// column can have, so any output of a network keeps sign, bounds, decimals, exact zeros and classes.
 ///
 /// A curve consists of segments. A z between two belongs to the nearer one, so the values between them never come out.
 package struct ColumnCurves: Sendable, Equatable, Codable {
@@ -15,13 +15,17 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
     struct Column: Sendable, Equatable, BitwiseCopyable {
         /// The places of its first and its last segment.
         let first: Int32, last: Int32
-        /// 1 if its values are rounded to whole numbers, otherwise 0.
-        let rounds: Double
+        /// Its values are multiples of 1 / stepsPerUnit: 1 for whole numbers, 100 for two decimals. 0 if they are not rounded.
+        let stepsPerUnit: Double
         /// Segments are straight in ±ln(1 + |x| / floor), or in x if this is 0.
         let floor: Double
         let scale: ColumnScale
 
         var places: ClosedRange<Int> { Int(first)...Int(last) }
+
+        func rounded(_ value: Double) -> Double {
+            stepsPerUnit == 0 ? value : (value * stepsPerUnit + 0.5).rounded(.down) / stepsPerUnit
+        }
 
         func warped(_ value: Double) -> Double { floor == 0 ? value : signedLogarithm(value / floor) }
         func unwarped(_ y: Double) -> Double { floor == 0 ? y : copysign(floor * (exp(abs(y)) - 1), y) }
@@ -48,7 +52,7 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         let share = min(1, max(0, (z - segment.start) * segment.inverseWidth))
         let low = column.warped(segment.low)
         let value = column.unwarped(low + (column.warped(segment.high) - low) * share)
-        return min(segment.high, max(segment.low, column.rounds == 1 ? (value + 0.5).rounded(.down) : value))
+        return min(segment.high, max(segment.low, column.rounded(value)))
     }
 
     /// `chance` is uniform in 0..<1. It spreads a repeated value over its segment, so that its z are standard normal there.
@@ -79,10 +83,11 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
             func encoded(_ value: Double) -> Float {
                 Float(z(of: value, in: column, chance: chance) * Double(sigmaData))
             }
-            guard column.rounds == 1 else { return encoded(value) }
-            // A whole number stands for all that are rounded to it, if float32 can tell these from their neighbours.
-            let spread = encoded(value + chance - 0.5)
-            return self.value(at: Double(spread) / Double(sigmaData), in: column) == value ? spread : encoded(value)
+            guard column.stepsPerUnit > 0 else { return encoded(value) }
+            // A rounded number stands for all that are rounded to it, if float32 can tell these from their neighbours.
+            let spread = encoded(value + (chance - 0.5) / column.stepsPerUnit)
+            let back = self.value(at: Double(spread) / Double(sigmaData), in: column)
+            return column.rounded(back) == column.rounded(value) ? spread : encoded(value)
         }
     }
 
@@ -128,8 +133,11 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         return means
     }
 
-    /// The values of a row before they are rounded and their logarithms undone, in the given units, and their derivatives.
-    func warpedValues(_ row: [Float], sigmaData: Float, units: [Double]) -> (values: [Float], slopes: [Float]) {
+    /// The values of a row before their logarithms are undone, in the given units, and their derivatives. With `rounds`, those without
+    /// a logarithm are rounded, which the derivatives ignore.
+    func warpedValues(_ row: [Float], sigmaData: Float, units: [Double], rounds: Bool = false) -> (
+        values: [Float], slopes: [Float]
+    ) {
         var (values, slopes) = (row, row)
         for (index, column) in columns.numbers.enumerated() {
             let z = Double(row[index] / sigmaData)
@@ -138,7 +146,9 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
             let (span, share) = (column.warped(segment.high) - low, (z - segment.start) * segment.inverseWidth)
             // float32 cannot hold a large offset.
             let origin = column.floor > 0 ? 0 : offset(of: column, unit: units[index])
-            values[index] = Float((low - origin + span * min(1, max(0, share))) / units[index])
+            let value = low + span * min(1, max(0, share))
+            values[index] = Float(
+                ((rounds && column.floor == 0 ? column.rounded(value) : value) - origin) / units[index])
             slopes[index] = 0 < share && share < 1 ? Float(span * segment.inverseWidth / units[index]) / sigmaData : 0
         }
         return (values, slopes)
@@ -160,7 +170,7 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         let column = columns.numbers[index]
         return column.places.contains { place in
             [segments.numbers[place].low, segments.numbers[place].high].contains {
-                !column.scale.float32Holds($0, isWhole: column.rounds == 1)
+                !column.scale.float32Holds($0, isWhole: column.stepsPerUnit == 1)
             }
         }
     }
@@ -198,9 +208,10 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
                 graph(.subtract, graph(.exponential, exponent), 1))
             value = graph.chosen(isWarped, graph.chosen(graph(.step, value), size, graph(.multiply, size, -1)), value)
         }
-        if columns.contains(where: { $0.rounds == 1 }) {
-            value = graph.chosen(
-                graph.constant(float64: columns.map(\.rounds)), graph(.floor, graph(.add, value, 0.5)), value)
+        if columns.contains(where: { $0.stepsPerUnit > 0 }) {
+            let steps = graph.constant(float64: columns.map { max(1, $0.stepsPerUnit) })
+            let rounded = graph(.divide, graph(.floor, graph(.add, graph(.multiply, value, steps), 0.5)), steps)
+            value = graph.chosen(graph.constant(float64: columns.map { min(1, $0.stepsPerUnit) }), rounded, value)
         }
         return graph(.minimum, graph(.maximum, value, low), high)
     }

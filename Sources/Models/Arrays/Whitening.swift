@@ -68,7 +68,7 @@ package struct Whitening: Sendable, Equatable, Codable {
     }
 
     func restored(_ whitened: [Float]) -> [Float] {
-        zip(zip(filtered(whitened, /), offsets.numbers).map(-), scales.numbers).map(/)
+        zip(zip(filtered(whitened, /), offsets.numbers).lazy.map(-), scales.numbers).map(/)
     }
 
     /// The gradient by the whitened numbers, given that by the restored ones.
