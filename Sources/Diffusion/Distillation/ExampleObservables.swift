@@ -153,8 +153,8 @@ package struct ObservableDraws {
     /// Real rows cost little, and more of them make both losses less noisy.
     private static let fewestReal = 64
 
-    /// The more numbers a row has, the sooner the discriminator finds one that tells all, and teaches nothing else.
-    private static func noiseDeviation(width: Int) -> Float { min(0.3, 0.006 * Float(width)) }
+    /// The more numbers a row has, the sooner the discriminator finds one that tells all, or learns the real rows by heart.
+    private static func noiseDeviation(width: Int) -> Float { min(0.8, 0.02 * Float(width)) }
 
     package init(_ observables: RealObservables, count: Int, seed: UInt64, step: Int, firstSample: Int) {
         let (realCount, width, all) = (max(count, Self.fewestReal), observables.width, observables.rows)

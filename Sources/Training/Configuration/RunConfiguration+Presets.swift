@@ -32,7 +32,7 @@ extension RunConfiguration {
         (distil.optimizer, distil.studentLearningRate, distil.criticLearningRate) = (.muon, 4e-4, 2e-3)
         (distil.beta1, distil.beta2, distil.maxGradientNorm) = (0.5, 0.99, 1)
         (distil.ratio, distil.criticWarmupUpdates, distil.decayFraction, distil.criticDecayFraction) = (1, 20, 0.6, 0.6)
-        (distil.ganWeight, distil.criticGanWeight, distil.ganMaxIndex) = (.byShare, 1, 400)
+        (distil.ganWeight, distil.criticGanWeight, distil.ganMaxIndex) = (.byShare, 0.1, 400)
         (distil.observableShare, distil.coverageShare) = (3, 1)
         (distil.emaDecay, distil.emaRamp, distil.keepsBest) = (0.9999, true, true)
         (evaluate.student, evaluate.teacherHeunSteps) = (.best, 16)
