@@ -1,3 +1,4 @@
+import DMDKernels
 package import DMDTensors
 import Glibc
 
@@ -16,16 +17,13 @@ package func weightedSquaredError(_ denoised: Tensor, _ clean: Tensor, weights: 
     let count = denoised.shape.countPerSample
     let total = Double(denoised.count)
     var loss = 0.0
+    let (a, b, result) = (denoised.pointer, clean.pointer, gradient.pointer)
     for (n, weight) in weights.enumerated() {
-        let factor = Float(2 * Double(weight) / total)
-        var squares = 0.0
-        for index in n * count..<(n + 1) * count {
-            let difference = denoised.pointer[index] - clean.pointer[index]
-            gradient.pointer[index] = factor * difference
-            squares += Double(difference) * Double(difference)
-        }
-        loss += Double(weight) * squares
+        let (range, factor) = (n * count..<(n + 1) * count, Float(2 * Double(weight) / total))
+        for index in range { result[index] = factor * (a[index] - b[index]) }
+        loss += Double(weight) * VectorMath.sums(of: a + n * count, minus: b + n * count, count: count).squares
     }
+    withExtendedLifetime((denoised, clean)) {}
     return LossGradient(loss: Float(loss / total), gradient: gradient)
 }
 
@@ -47,19 +45,21 @@ package func distributionMatchingLoss(
     let count = images.shape.countPerSample
     let total = Float(images.count)
     var loss = 0.0
+    let (x, teacherValues, criticValues) = (images.pointer, teacher.pointer, critic.pointer)
+    let (directions, slopes) = (direction.pointer, gradient.pointer)
     for n in 0..<images.shape[0] {
         let range = n * count..<(n + 1) * count
-        var distance = 0.0
-        for index in range { distance += Double(abs(images.pointer[index] - teacher.pointer[index])) }
-        let weight = Float(distance / Double(count))
+        let weight = Float(
+            VectorMath.sums(of: x + n * count, minus: teacherValues + n * count, count: count).magnitudes
+                / Double(count))
         for index in range {
-            let quotient = (critic.pointer[index] - teacher.pointer[index]) / weight
-            let g = quotient.isFinite ? quotient : 0
-            direction.pointer[index] = g
-            gradient.pointer[index] = lossWeight * (g / total)
-            loss += Double(g) * Double(g)
+            let quotient = (criticValues[index] - teacherValues[index]) / weight
+            directions[index] = abs(quotient) < .infinity ? quotient : 0
         }
+        for index in range { slopes[index] = lossWeight * (directions[index] / total) }
+        loss += VectorMath.sums(of: directions + n * count, count: count).squares
     }
+    withExtendedLifetime((images, teacher, critic)) {}
     return (LossGradient(loss: Float(loss / (2 * Double(total))), gradient: gradient), direction)
 }
 

@@ -11,6 +11,10 @@ package struct ConvolutionShape: Hashable, Sendable, Codable {
     package let kernel: Int, stride: Int, padding: Int, endPadding: Int
     /// False if only the rows are padded, and the image has all columns that the kernel reads.
     package let padsColumns: Bool
+    /// True if the image has its other end beyond its first and last column, and not zeros. See ``wrapped``.
+    package var wrapsColumns: Bool { wraps == true }
+    /// Nil is left out of the JSON.
+    private var wraps: Bool?
 
     /// By default, `endPadding` is the same as `padding`.
     package init(
@@ -21,6 +25,13 @@ package struct ConvolutionShape: Hashable, Sendable, Codable {
         (self.inputChannels, self.outputChannels) = (inputChannels, outputChannels)
         (self.kernel, self.stride, self.padding, self.endPadding) = (kernel, stride, padding, endPadding ?? padding)
         self.padsColumns = padsColumns
+    }
+
+    /// The same with ``wrapsColumns``; nil unless Winograd's algorithm suits it, which alone can do that.
+    package var wrapped: Self? {
+        var shape = self
+        shape.wraps = true
+        return ConvolutionMethod(usualFor: self, .float32) == .winograd ? shape : nil
     }
 
     package var outputHeight: Int { (height + padding + endPadding - kernel) / stride + 1 }
@@ -126,6 +137,7 @@ package final class Convolution {
 
     private init(_ key: Key, _ method: ConvolutionMethod) {
         self.key = key
+        let method = key.shape.wrapsColumns ? .winograd : method
         winograd = method == .winograd && key.image == key.result ? WinogradConvolution(key.shape) : nil
         lean = method == .leanWinograd && key.image == key.result ? LeanWinogradConvolution(key.shape) : nil
         winogradGradient = winograd ?? lean.flatMap { $0.winograd.hasManyTiles ? $0.winograd : nil }

@@ -83,8 +83,8 @@ package enum Resampling {
             ThreadPool.forRanges(pixels, grain: 256) { range in
                 for pixel in range {
                     let target = result.address + pixel * (bytesA + bytesB)
-                    target.copyMemory(from: a.address + pixel * bytesA, byteCount: bytesA)
-                    (target + bytesA).copyMemory(from: b.address + pixel * bytesB, byteCount: bytesB)
+                    copyPixel(a.address + pixel * bytesA, to: target, byteCount: bytesA)
+                    copyPixel(b.address + pixel * bytesB, to: target + bytesA, byteCount: bytesB)
                 }
             }
         }
@@ -102,10 +102,22 @@ package enum Resampling {
         } computed: {
             ThreadPool.forRanges(pixels, grain: 256) { range in
                 for pixel in range {
-                    (result.address + pixel * channels * size).copyMemory(
-                        from: x.address + (pixel * totalChannels + offset) * size, byteCount: channels * size)
+                    copyPixel(
+                        x.address + (pixel * totalChannels + offset) * size,
+                        to: result.address + pixel * channels * size,
+                        byteCount: channels * size)
                 }
             }
+        }
+    }
+
+    /// One or two vectors take less time than the call of `memmove`.
+    @inline(always)
+    private static func copyPixel(_ source: UnsafeRawPointer, to target: UnsafeMutableRawPointer, byteCount: Int) {
+        guard byteCount == 64 || byteCount == 128 else { return target.copyMemory(from: source, byteCount: byteCount) }
+        target.storeBytes(of: source.loadUnaligned(as: Lanes.self), as: Lanes.self)
+        if byteCount == 128 {
+            (target + 64).storeBytes(of: (source + 64).loadUnaligned(as: Lanes.self), as: Lanes.self)
         }
     }
 }

@@ -10,8 +10,17 @@ extension ConvolutionShape {
     var weightSizes: [Int] { [outputChannels, inputChannels, kernel, kernel] }
 
     /// The zeros before each side of the image.
-    private var zeros: [Int] { [padding, padsColumns ? padding : 0] }
-    private var sides: [(image: Int, result: Int)] { [(height, outputHeight), (width, outputWidth)] }
+    private var zeros: [Int] { [padding, padsColumns && !wrapsColumns ? padding : 0] }
+    private var sides: [(image: Int, result: Int)] {
+        [(height, outputHeight), (width + (wrapsColumns ? 2 : 0), outputWidth)]
+    }
+
+    /// An image with the columns that it has beyond its ends, if it wraps.
+    private func widened(_ image: Value) -> Value {
+        guard wrapsColumns else { return image }
+        return image.module.concatenate(
+            [image.slice(width - 1..<width, axis: 2), image, image.slice(0..<1, axis: 2)], axis: 2)
+    }
 
     /// A kernel of one pixel is a matrix for the channels of each pixel. As a product, it is faster than as a convolution.
     private var isProduct: Bool { kernel == 1 && stride == 1 && padding == 0 && endPadding == 0 }
@@ -25,8 +34,8 @@ extension ConvolutionShape {
             return image.reshape([pixels, inputChannels])
                 .dotGeneral(matrix, contracting: ([1], [1]), result: .float32).reshape(resultSizes)
         }
-        let end = [endPadding, padsColumns ? endPadding : 0]
-        return image.convolution(
+        let end = [endPadding, padsColumns && !wrapsColumns ? endPadding : 0]
+        return widened(image).convolution(
             weights.convert(image.type.element), axes: ("b01f", "oi01", "b01f"),
             .init(padding: [(zeros[0], end[0]), (zeros[1], end[1])], strides: [stride, stride])
         ).convert(.float32)
@@ -41,9 +50,9 @@ extension ConvolutionShape {
         }
         let padding = [0, 1].map { axis in
             let before = kernel - 1 - zeros[axis]
-            return (before, sides[axis].image - reach(axis) - before + kernel - 1)
+            return wrapsColumns && axis == 1 ? (0, 0) : (before, sides[axis].image - reach(axis) - before + kernel - 1)
         }
-        return gradient.convolution(
+        return widened(gradient).convolution(
             weights.convert(gradient.type.element).reverse([2, 3]), axes: ("b01f", "io01", "b01f"),
             .init(padding: padding, imageDilation: [stride, stride])
         ).convert(.float32)
@@ -59,7 +68,7 @@ extension ConvolutionShape {
         let padding = [0, 1].map { axis in
             (zeros[axis], kernel - 1 + reach(axis) - sides[axis].image - zeros[axis])
         }
-        return image.convolution(
+        return widened(image).convolution(
             gradient, axes: ("f01b", "i01o", "fb01"),
             .init(padding: padding, kernelDilation: [stride, stride])
         ).convert(.float32)

@@ -107,6 +107,18 @@ package enum VectorMath {
         }
     }
 
+    /// The sums of x - y, of its magnitude and of its square, in a fixed order. Without `y` it is 0.
+    package static func sums(of x: UnsafePointer<Float>, minus y: UnsafePointer<Float>? = nil, count: Int) -> (
+        values: Double, magnitudes: Double, squares: Double
+    ) {
+        var (values, magnitudes, squares) = (SIMD16<Double>.zero, SIMD16<Double>.zero, SIMD16<Double>.zero)
+        Chunk.forEach(count) { offset, lanes in
+            let difference = Chunk.load(x + offset, lanes) - (y.map { Chunk.load($0 + offset, lanes) } ?? .zero)
+            shim_add_to_sums(difference, &values, &magnitudes, &squares)
+        }
+        return (values.sum(), magnitudes.sum(), squares.sum())
+    }
+
     /// 1 / (1 + e^-x).
     @inline(always)
     static func logistic(_ x: Lanes) -> Lanes { 1 / (1 + exp(-x)) }

@@ -204,8 +204,9 @@ extension WinogradConvolution {
         let (inputs, outputs) = (shape.inputChannels, shape.outputChannels)
         let (tiles, points) = (tileCount, WinogradTransforms.pointCount)
         // One core makes the transforms of a block, and another multiplies them. So both transforms must fit into the
-        // shared cache.
-        let most = min(256, max(32, Self.sharedFloats / (points * (inputs + outputs)) / 8 * 8))
+        // shared cache. Narrow layers do so little with them that they must stay in a core's own.
+        let most = min(
+            inputs + outputs <= 64 ? 64 : 256, max(32, Self.sharedFloats / (points * (inputs + outputs)) / 8 * 8))
         let blocks = (tiles + most - 1) / most
         let block = ((tiles + blocks - 1) / blocks + 7) / 8 * 8
         let images = Panels(channels: inputs, width: PanelProduct.width, rows: block)
@@ -330,21 +331,27 @@ extension WinogradConvolution {
     }
 
     /// Calls `body` with the addresses of `side` x `side` pixels from (`row`, `column`) on. Outside of the image, these
-    /// are the addresses of zeros.
+    /// are the addresses of zeros. With `wraps`, the columns next to it are those of its other end.
     @inline(always)
     private func withPixels<Element>(
         _ image: UnsafePointer<Element>, channels: Int, sample: Int, row: Int, column: Int, side: Int,
-        zeros: UnsafePointer<Element>, _ body: (UnsafeMutablePointer<UnsafePointer<Element>>) -> Void
+        wraps: Bool = false, zeros: UnsafePointer<Element>,
+        _ body: (UnsafeMutablePointer<UnsafePointer<Element>>) -> Void
     ) {
         withUnsafeTemporaryAllocation(of: UnsafePointer<Element>.self, capacity: side * side) { memory in
             guard let pixels = memory.baseAddress else { return }
+            let (height, width) = (shape.height, shape.width)
             for i in 0..<side {
-                let inside = row + i >= 0 && row + i < shape.height
-                let line = image + (sample * shape.height + row + i) * shape.width * channels
-                for j in 0..<side {
-                    let within = inside && column + j >= 0 && column + j < shape.width
-                    pixels[i * side + j] = within ? line + (column + j) * channels : zeros
+                let own = pixels + i &* side
+                guard row &+ i >= 0, row &+ i < height else {
+                    for j in 0..<side { own[j] = zeros }
+                    continue
                 }
+                let line = image + (sample &* height &+ row &+ i) &* width &* channels
+                for j in 0..<side { own[j] = line + (column &+ j) &* channels }
+                if column < 0 { own[0] = wraps ? line + (width &- 1) &* channels : zeros }
+                guard column &+ side > width else { continue }
+                for j in width &- column..<side { own[j] = wraps && column &+ j == width ? line : zeros }
             }
             body(pixels)
         }
@@ -359,7 +366,8 @@ extension WinogradConvolution {
     ) {
         let (sample, top, left) = origin(tile)
         withPixels(
-            image, channels: channels, sample: sample, row: top - 1, column: left - 1, side: 6, zeros: zeros
+            image, channels: channels, sample: sample, row: top - 1, column: left - 1, side: 6,
+            wraps: shape.wrapsColumns, zeros: zeros
         ) { pixels in
             var channel = 0
             while channel < channels {

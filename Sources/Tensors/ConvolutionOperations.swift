@@ -94,19 +94,23 @@ package struct ConvolutionArguments {
     /// The primitives for an image of this shape and type.
     fileprivate func plan(_ image: Shape, _ type: ElementType, result: ElementType) -> Convolution {
         precondition(weight.shape[1] == image[3], "convolution: input \(image), weight \(weight.shape)")
-        return Convolution.plan(shape(image), image: type, result: result)
+        return Convolution.plan(shape(image, type, result), image: type, result: result)
     }
 
-    private func shape(_ image: Shape) -> ConvolutionShape {
-        ConvolutionShape(
-            samples: image[0], height: image[1], width: image[2] + (wrapsColumns ? 2 * padding : 0),
-            inputChannels: image[3], outputChannels: weight.shape[0], kernel: weight.shape[2], stride: stride,
-            padding: padding, endPadding: endPadding, padsColumns: !wrapsColumns)
+    private func shape(_ image: Shape, _ type: ElementType, _ result: ElementType) -> ConvolutionShape {
+        func shape(isWidened: Bool) -> ConvolutionShape {
+            ConvolutionShape(
+                samples: image[0], height: image[1], width: image[2] + (isWidened ? 2 * padding : 0),
+                inputChannels: image[3], outputChannels: weight.shape[0], kernel: weight.shape[2], stride: stride,
+                padding: padding, endPadding: endPadding, padsColumns: !isWidened)
+        }
+        guard wrapsColumns else { return shape(isWidened: false) }
+        return (type == result ? shape(isWidened: false).wrapped : nil) ?? shape(isWidened: true)
     }
 
     /// Overwrites `addend` if nothing else uses its storage, and otherwise copies it.
     fileprivate func forward(_ x: Tensor, adding addend: consuming Tensor?, result type: ElementType) -> Tensor {
-        let shape = shape(x.shape)
+        let shape = shape(x.shape, x.elementType, type)
         let resultShape = Shape(x.shape[0], shape.outputHeight, shape.outputWidth, weight.shape[0])
         let adds = addend != nil
         var y = addend ?? Tensor(uninitialized: resultShape, type)
@@ -117,7 +121,7 @@ package struct ConvolutionArguments {
         let plan = plan(x.shape, x.elementType, result: type)
         let bias = order.applied(to: bias.value)
         let packed = packed.form(.forward, plan, weight, order, version: version)
-        let image = wrapsColumns ? x.withWrappedColumns(padding) : x
+        let image = shape.padsColumns ? x : x.withWrappedColumns(padding)
         withExtendedLifetime((image, bias, packed)) {
             plan.forward(
                 image.activations, packed: packed.pointer, bias: bias.pointer, into: y.activations, addsToResult: adds)
@@ -127,14 +131,14 @@ package struct ConvolutionArguments {
 
     /// The gradient of the image, given that of the result in the image's type.
     fileprivate func backwardData(_ gradient: Tensor, image: Shape) -> Tensor {
-        let width = image[2] + (wrapsColumns ? 2 * padding : 0)
-        let dx = Tensor(uninitialized: Shape(image[0], image[1], width, image[3]), gradient.elementType)
+        let shape = shape(image, gradient.elementType, gradient.elementType)
+        let dx = Tensor(uninitialized: Shape(image[0], image[1], shape.width, image[3]), gradient.elementType)
         let plan = plan(image, gradient.elementType, result: gradient.elementType)
         let packed = packed.form(.backward, plan, weight, order, version: version)
         withExtendedLifetime(packed) {
             plan.backwardData(gradient.activations, packed: packed.pointer, into: dx.activations)
         }
-        return wrapsColumns ? dx.withFoldedColumns(padding) : dx
+        return shape.padsColumns ? dx : dx.withFoldedColumns(padding)
     }
 
     /// Adds to the gradients of weight and bias if they are tracked.
@@ -142,7 +146,7 @@ package struct ConvolutionArguments {
         guard let slot = weight.slot else { return }
         let plan = plan(x.shape, x.elementType, result: x.elementType)
         let scratch = StoragePool.take(plan.gradientScratchCount)
-        let image = wrapsColumns ? x.withWrappedColumns(padding) : x
+        let image = shape(x.shape, x.elementType, x.elementType).padsColumns ? x : x.withWrappedColumns(padding)
         func add(weights: UnsafeMutablePointer<Float>, bias: UnsafeMutablePointer<Float>?) {
             withExtendedLifetime((image, scratch)) {
                 plan.backwardWeights(

@@ -127,7 +127,7 @@ package func reorderAxes(_ x: Variable, _ order: [Int]) -> Variable {
 /// The order with which ``reorderAxes(_:_:)`` undoes `order`.
 package func inverseOfAxisOrder(_ order: [Int]) -> [Int] { order.indices.sorted { order[$0] < order[$1] } }
 
-/// The mean of each image's pixels: `[N, H, W, C]` to `[N, 1, 1, C]` in float32.
+/// The mean of each image's pixels: `[N, H, W, C]` to `[N, 1, 1, C]` in float32. `x` is not a weight.
 package func meanOfPixels(_ x: Variable) -> Variable {
     let (samples, pixels, channels) = (x.shape[0], x.shape[1] * x.shape[2], x.shape[3])
     let mean = Tensor(uninitialized: Shape(samples, 1, 1, channels))
@@ -137,7 +137,8 @@ package func meanOfPixels(_ x: Variable) -> Variable {
     return result(of: [x], mean) { gradient in
         let share = Tensor(uninitialized: gradient.shape)
         Elementwise.scale(gradient.activations, by: 1 / Float(pixels), into: share.activations, count: share.count)
-        let dx = Tensor(repeating: 0, x.shape).converted(to: x.value.elementType)
+        var dx = x.slot?.take() ?? Tensor(repeating: 0, x.shape).converted(to: x.value.elementType)
+        dx.makeUnique()
         Elementwise.addToPixels(
             dx.activations, share.pointer, into: dx.activations, samples: samples, pixels: pixels, channels: channels)
         x.slot?.add(dx)

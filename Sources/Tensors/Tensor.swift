@@ -46,7 +46,10 @@ package struct Tensor: Sendable {
     ///
     /// Traps: if the elements are not floats.
     package var pointer: UnsafeMutablePointer<Float> {
-        precondition(elementType == .float32, "Tensor.pointer: the elements are \(elementType)")
+        // A pattern, because `==` of another module's enumeration is a slow call.
+        guard case .float32 = elementType else {
+            preconditionFailure("Tensor.pointer: the elements are \(elementType)")
+        }
         return storage.pointer + offset
     }
     /// The first element, of any type. Valid while a tensor on this storage lives. A local tensor may be released after

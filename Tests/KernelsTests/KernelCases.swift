@@ -184,18 +184,19 @@ private func convolutionCases(_ type: ElementType) -> [KernelCase] {
             samples: samples, height: height, width: width, inputChannels: inputs, outputChannels: outputs,
             kernel: kernel, stride: stride, padding: padding, endPadding: endPadding, padsColumns: padsColumns)
     }
-    let shapes = [
-        shape(2, 5, 7, 3, 4, padding: 1),
-        // The last column and row of the image do not count, and the zeros are behind it.
-        shape(2, 6, 8, 3, 4, stride: 2, padding: 0, endPadding: 1),
-        shape(1, 6, 8, 2, 3, padding: 1, padsColumns: false),
-        shape(2, 4, 4, 5, 2, kernel: 1, padding: 0),
-        shape(1, 8, 8, 3, 4, kernel: 4, stride: 4, padding: 0),
-        // An odd side, of which half is rounded down.
-        shape(2, 7, 5, 3, 4, kernel: 4, stride: 2, padding: 1),
-        // Large enough for Winograd's algorithm.
-        shape(2, 32, 32, 16, 16, padding: 1),
-    ]
+    let shapes =
+        [
+            shape(2, 5, 7, 3, 4, padding: 1),
+            // The last column and row of the image do not count, and the zeros are behind it.
+            shape(2, 6, 8, 3, 4, stride: 2, padding: 0, endPadding: 1),
+            shape(1, 6, 8, 2, 3, padding: 1, padsColumns: false),
+            shape(2, 4, 4, 5, 2, kernel: 1, padding: 0),
+            shape(1, 8, 8, 3, 4, kernel: 4, stride: 4, padding: 0),
+            // An odd side, of which half is rounded down.
+            shape(2, 7, 5, 3, 4, kernel: 4, stride: 2, padding: 1),
+            // Large enough for Winograd's algorithm.
+            shape(2, 32, 32, 16, 16, padding: 1),
+        ] + [shape(2, 13, 7, 16, 32, padding: 1).wrapped].compactMap(\.self)
     var new = RandomArrays()
     return shapes.flatMap { shape in
         [false, true].flatMap { adds in KernelCase.convolution(shape, type, addsToResult: adds) { new($0, $1) } }

@@ -55,6 +55,16 @@ static inline __attribute__((always_inline)) shim_float16 shim_if_less(
     return a < b ? then : otherwise;
 }
 
+/* Adds sixteen floats, their magnitudes and their squares to sums in double precision. Swift converts them one by one. */
+typedef double shim_double16 __attribute__((ext_vector_type(16), aligned(16)));
+static inline __attribute__((always_inline)) void shim_add_to_sums(
+    shim_float16 value, shim_double16 *values, shim_double16 *magnitudes, shim_double16 *squares) {
+    shim_double16 wide = __builtin_convertvector(value, shim_double16);
+    *values += wide;
+    *magnitudes += __builtin_elementwise_abs(wide);
+    *squares += wide * wide;
+}
+
 /* Turns a block of 16 x 16 floats. Four times, the elements at even places go to the first half. */
 static inline void shim_transpose(const float *source, long source_stride, float *target, long target_stride) {
     shim_float16 rows[5][16];

@@ -1,3 +1,4 @@
+import DMDKernels
 package import DMDTensors
 
 /// Mean brightness and contrast of images. Brightness of an image is the mean of its pixels, contrast their standard
@@ -21,11 +22,9 @@ package struct ImageStatistics: Sendable, Equatable {
         let (samples, count) = (arrays.shape[0], arrays.shape.countPerSample)
         var (sums, squares) = ([Double](repeating: 0, count: count), 0.0)
         for n in 0..<samples {
-            for place in 0..<count {
-                let number = Double(arrays.pointer[n * count + place])
-                sums[place] += number
-                squares += number * number
-            }
+            let numbers = arrays.pointer + n * count
+            for place in 0..<count { sums[place] += Double(numbers[place]) }
+            squares += VectorMath.sums(of: numbers, count: count).squares
         }
         let scatter =
             samples == 1 ? squares : (squares - sums.reduce(0) { $0 + $1 * $1 } / Double(samples)) / Double(samples - 1)
@@ -45,16 +44,11 @@ package struct ImageStatistics: Sendable, Equatable {
         let samples = images.shape[0]
         var sums = (brightness: 0.0, square: 0.0, contrast: 0.0)
         for n in 0..<samples {
-            var (sum, squares) = (Float(0), Float(0))
-            for index in n * count..<(n + 1) * count {
-                let pixel = images.pointer[index]
-                sum += pixel
-                squares += pixel * pixel
-            }
-            let mean = Double(sum) / Double(count)
+            let (sum, _, squares) = VectorMath.sums(of: images.pointer + n * count, count: count)
+            let mean = sum / Double(count)
             sums.brightness += mean
             sums.square += mean * mean
-            sums.contrast += max(0, Double(squares) / Double(count) - mean * mean).squareRoot()
+            sums.contrast += max(0, squares / Double(count) - mean * mean).squareRoot()
         }
         brightness = Float(sums.brightness / Double(samples))
         brightnessSquare = Float(sums.square / Double(samples))
@@ -90,12 +84,9 @@ package func denoisingError(_ denoised: Tensor, _ images: Tensor, weights: [Floa
     let count = images.shape.countPerSample
     var total = 0.0
     for n in 0..<images.shape[0] {
-        var squares = Float(0)
-        for index in n * count..<(n + 1) * count {
-            let difference = denoised.pointer[index] - images.pointer[index]
-            squares += difference * difference
-        }
-        total += Double(weights[n]) * Double(squares) / Double(count)
+        let squares = VectorMath.sums(of: denoised.pointer + n * count, minus: images.pointer + n * count, count: count)
+            .squares
+        total += Double(weights[n]) * squares / Double(count)
     }
     return Float(total / Double(images.shape[0]))
 }
@@ -108,9 +99,7 @@ package func gradientNorm(_ gradient: Tensor) -> Float {
     let count = gradient.shape.countPerSample
     var total = 0.0
     for n in 0..<gradient.shape[0] {
-        var squares = Float(0)
-        for index in n * count..<(n + 1) * count { squares += gradient.pointer[index] * gradient.pointer[index] }
-        total += Double(squares).squareRoot()
+        total += VectorMath.sums(of: gradient.pointer + n * count, count: count).squares.squareRoot()
     }
     return Float(total)
 }
