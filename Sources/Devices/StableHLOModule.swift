@@ -55,6 +55,8 @@ package final class StableHLOModule {
         case reduce(Value.Reduction, axes: [Int])
         /// Each list has the axes of both operands.
         case product(contracting: [[Int]], batching: [[Int]])
+        /// Of images NHWC and weights OIHW, without strides, with so many zeros on both sides of the rows and of the columns.
+        case convolution(padding: [Int])
     }
 
     /// An operation with a single result. An argument has no name.
@@ -586,6 +588,9 @@ extension StableHLOModule.Value {
         }
         func order(_ axes: String) -> String { "[" + axes.map(String.init).joined(separator: ", ") + "]" }
         let padding = window.padding.map { "[\($0), \($1)]" }.joined(separator: ", ")
+        let isPlain =
+            axes == ("b01f", "oi01", "b01f") && groups == 1 && window.padding.allSatisfy { $0.0 == $0.1 }
+            && (window.strides + window.imageDilation + window.kernelDilation).allSatisfy { $0 == 1 }
         return make(
             "convolution", [self, kernel], ArrayType(result, type.element),
             [
@@ -594,6 +599,6 @@ extension StableHLOModule.Value {
                 "padding = dense<[\(padding)]> : tensor<\(window.padding.count)x2xi64>",
                 list("window_strides", window.strides), list("lhs_dilation", window.imageDilation),
                 list("rhs_dilation", window.kernelDilation), precision,
-            ].joined(separator: ", "))
+            ].joined(separator: ", "), meaning: isPlain ? .convolution(padding: window.padding.map(\.0)) : .none)
     }
 }

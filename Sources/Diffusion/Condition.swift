@@ -13,6 +13,9 @@ package struct Condition: Sendable, Equatable {
     /// The captions as pretrained text encoders encode them; nil if no network reads these states.
     package let texts: [EncodedText?]
 
+    /// Numbers `[images, classes]` that enter in place of the labels' one-hot vectors. An export traces a network with them.
+    package var labelVectors: [Float]?
+
     /// Describes images with these classes. If a list is left out, nothing of its kind is known.
     ///
     /// Traps: if the lists have different lengths.

@@ -1,11 +1,12 @@
 package import DMDDiffusion
 import DMDFiles
 package import DMDModels
+import DMDTensors
 
 // What a student of arrays takes from its caller, and gives back.
 extension ArrayTransform {
     /// What a network reads of conditions in the units of the data. Throws: if there are none, or if they do not fit.
-    package func condition(_ conditions: [[Double]]) throws(DMDError) -> Condition {
+    package func condition(_ conditions: [[Double]], seed: UInt64, sigmaData: Float) throws(DMDError) -> Condition {
         guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == conditionCount }) else { throw wrongCount }
         let limits = conditionLimits
         for row in conditions {
@@ -13,7 +14,19 @@ extension ArrayTransform {
                 throw .argument("conditions: \(refusal)")
             }
         }
-        return Condition(labels: conditions.map { _ in nil }, numbers: conditions.map(encoded(conditions:)))
+        return Condition(
+            labels: conditions.map { _ in nil },
+            numbers: conditions.enumerated().map {
+                known(conditions: $1, drawn: drawn(for: $0, $1, seed: seed, sigmaData: sigmaData), sigmaData: sigmaData)
+            })
+    }
+
+    /// The numbers of an example that no network makes. They follow the network's noise in its stream.
+    private func drawn(for example: Int, _ conditions: [Double], seed: UInt64, sigmaData: Float) -> [Float] {
+        guard networkPlaces.count < width else { return [] }
+        let noise = RandomStream(seed: seed, purpose: .evaluationNoise).normal(
+            Shape(1, width), step: 0, firstSample: example)
+        return drawn(Array(noise.elements[networkPlaces.count...]), conditions: conditions, sigmaData: sigmaData)
     }
 
     private var wrongCount: DMDError {
@@ -49,13 +62,17 @@ extension ArrayTransform {
     /// Decodes a network's finite numbers for some examples, which are numbered as their conditions.
     ///
     /// Throws: if an example is not finite in the units of the data.
-    package func examples(_ numbers: [Float], conditions: ArraySlice<[Double]>, sigmaData: Float) throws(DMDError)
+    package func examples(_ numbers: [Float], conditions: ArraySlice<[Double]>, seed: UInt64, sigmaData: Float)
+        throws(DMDError)
         -> [[Double]]
     {
         var examples: [[Double]] = []
         for (index, row) in conditions.enumerated() {
+            let made = numbers[index * networkPlaces.count..<(index + 1) * networkPlaces.count]
             let example = decoded(
-                Array(numbers[index * width..<(index + 1) * width]), conditions: row, sigmaData: sigmaData)
+                drawn(for: conditions.startIndex + index, row, seed: seed, sigmaData: sigmaData) + made,
+                conditions: row,
+                sigmaData: sigmaData)
             if let place = example.firstIndex(where: { !$0.isFinite }) {
                 throw .argument(
                     "number \(place) of example \(conditions.startIndex + index) is not finite; check its conditions, \(row)"

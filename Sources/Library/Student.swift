@@ -78,6 +78,9 @@ public struct Student: Sendable {
     /// The sizes of an example, if the student was trained on arrays; nil if it makes images.
     public var exampleSizes: [Int]? { transform?.sizes }
 
+    /// The normal numbers that an exported student takes for each call.
+    package var noiseCount: Int { transform?.width ?? network.denoiser.shape(1).count }
+
     /// One of the numbers of an example, or of its conditions.
     public struct Column: Sendable, Equatable {
         /// Its name in the data.
@@ -121,11 +124,13 @@ public struct Student: Sendable {
         guard let transform else {
             throw .argument("this student makes images; ask for images(labels:) or images(captions:)")
         }
-        let values = try images(of: transform.condition(conditions), seed: seed, progress: progress).values
+        let sigmaData = Float(network.configuration.sigmaData)
+        let condition = try transform.condition(conditions, seed: seed, sigmaData: sigmaData)
+        let values = try images(of: condition, seed: seed, progress: progress).values
         let limits = transform.conditionLimits
         return Events(
             values: try transform.examples(
-                values, conditions: conditions[...], sigmaData: Float(network.configuration.sigmaData)),
+                values, conditions: conditions[...], seed: seed, sigmaData: sigmaData),
             extrapolated: conditions.indices.filter {
                 zip(limits, conditions[$0]).contains { $0.doubt(about: $1) != nil }
             })
@@ -144,18 +149,19 @@ public struct Student: Sendable {
             .map { $0.map { Float($0) } }
     }
 
-    /// Writes a student of arrays as an ONNX model, for programs that use ONNX Runtime.
+    /// Writes the student as an ONNX model, for programs that use ONNX Runtime.
     ///
     /// The model takes `conditions` `[N, conditions]` in the units of the data, and `noise` `[N, numbers]`, which you
     /// fill with standard normal numbers. It returns `examples` `[N, numbers of an example]`, and `status` `[N, 1]`: 0, 1 for
-    /// conditions that cannot be used, or 2 for those outside the data. Throws: if the student makes images, or if the file cannot
-    /// be written.
+    /// conditions that cannot be used, or 2 for those outside the data. A student of pictures takes the label, and returns pixels.
+    ///
+    /// Throws: if the student reads captions, draws latents or is a U-Net other than `grid`, or if the file cannot be written.
     public func writeONNX(to path: String) throws(DMDError) { try writeONNX(to: path, about: []) }
 
-    /// Writes a student of arrays as one C file, which any C99 or C++ compiler turns into a generator.
+    /// Writes the student as one C file, which any C99 or C++ compiler turns into a generator.
     ///
     /// It needs only the math library. Its functions begin with the name of the file: `photons.c` has `photons_generate`.
-    /// The comment at its top describes them. Throws: if the student makes images, or if the file cannot be written.
+    /// The comment at its top describes them. Throws: as ``writeONNX(to:)``.
     public func writeC(to path: String) throws(DMDError) { try writeC(to: path, about: []) }
 
     /// The same with lines for the comment at the top.
@@ -177,14 +183,17 @@ public struct Student: Sendable {
     private func graph(isFloat64: Bool = false, for mesh: Par04Mesh? = nil) throws(DMDError) -> (
         StudentGraph, ArrayTransform
     ) {
+        let shape = network.configuration
+        let drawsPixels = decoder == nil && !shape.readsCaptions && shape.numberCount == 0
+        let transform = transform ?? (drawsPixels ? ArrayTransform(picturesOf: shape) : nil)
         let graph = try Threads.compute {
             transform.flatMap {
-                StudentGraph(network.configuration, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: mesh)
+                StudentGraph(shape, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: mesh)
             }
         }
         guard let graph, let transform else {
             throw .argument(
-                "only students of arrays with network.type mlp or dit can be written as C or ONNX models; write others as .safetensors"
+                "only students with network.type mlp, dit, grid or rings, without captions and autoencoder, can be written as C or ONNX models; write others as .safetensors"
             )
         }
         return (graph, transform)

@@ -37,7 +37,12 @@ package struct ConditionMap: Sendable {
     /// Traps: if a label is not one of the classes, or an image has another count of numbers than the network.
     package func add(_ condition: Condition, to embedding: Variable, _ weights: BoundWeights) -> Variable {
         var sum = embedding
-        if let label { sum = DMDTensors.add(sum, label(Variable(oneHot(condition.labels)), weights)) }
+        if let label {
+            let given = condition.labelVectors.map {
+                scale(Variable(Tensor($0, Shape(condition.count, classes))), by: labelScale)
+            }
+            sum = DMDTensors.add(sum, label(given ?? Variable(oneHot(condition.labels)), weights))
+        }
         if let numbers { sum = DMDTensors.add(sum, numbers(Variable(rows(condition.numbers)), weights)) }
         return sum
     }

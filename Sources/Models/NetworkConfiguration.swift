@@ -61,6 +61,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// Nil is left out of the JSON, so other networks keep their descriptions.
     private var chosenPatch: [Int]?
 
+    /// True if a network of type `rings` has weights for each angle, for showers that are not the same when turned.
+    package var knowsAngles: Bool {
+        get { hasAngleWeights ?? false }
+        set { hasAngleWeights = newValue ? true : nil }
+    }
+    private var hasAngleWeights: Bool?
+
     /// Standard deviation of the images, in units of pixel value in -1...1 (Karras et al. 2022, table 1: 0.5).
     package var sigmaData: Double
 

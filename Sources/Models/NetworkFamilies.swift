@@ -16,6 +16,8 @@ extension NetworkConfiguration.NetworkType {
     package static let dit = Self(family: DiTFamily())
     /// A lean U-Net for pictures and arrays of any size, with any number of axes.
     package static let grid = Self(family: GridFamily())
+    /// Convolutions over the layers and angles of a shower.
+    package static let rings = Self(family: RingFamily())
 
     /// The U-Net of a Stable Diffusion folder. It can be built once the folder is read.
     package static let stableDiffusion = Self(family: StableDiffusionFamily())
@@ -26,7 +28,9 @@ extension NetworkConfiguration.NetworkType {
     /// The transformer of a published model, such as Stable Diffusion 3. It can be built once the folder is read.
     package static let transformer2D = Self(family: LatentTransformerFamily())
 
-    private static let registered = Mutex([adm, ddpmpp, ncsnpp, mlp, dit, grid, stableDiffusion, unet2D, transformer2D])
+    private static let registered = Mutex([
+        adm, ddpmpp, ncsnpp, mlp, dit, grid, rings, stableDiffusion, unet2D, transformer2D,
+    ])
 
     /// Makes a family known to configurations.
     ///
@@ -72,6 +76,9 @@ extension NetworkConfiguration {
         if !sizeFaults.isEmpty { return sizeFaults }
         if !patch.isEmpty, !backbone.family.readsPatches {
             return [NetworkFault("network.patch", "is for network.type dit and grid; leave it out")]
+        }
+        if knowsAngles, backbone != .rings {
+            return [NetworkFault("network.knowsAngles", "is for network.type rings; leave it out")]
         }
         return seesArraysAsImages ? arrayFaults : backbone.family.faults(in: self)
     }

@@ -85,6 +85,7 @@ package struct Recipe {
         }
         apply { Rules.setNoiseLevels(&$0, spectrum, calls: calls) }
         apply { Rules.setRates(&$0, weightCount: weightCount) }
+        if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 
         // The run opens and surveys the data again, twice.
         let surveySeconds = monotonicSeconds() - start
@@ -140,6 +141,7 @@ package struct Recipe {
     }
 
     private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
+        try findShowers(path)
         if run.data.values.names.isEmpty,
             let (names, others) = try ArrayFile.largestArrays(at: path, conditions: run.data.conditions)
         {
@@ -150,10 +152,22 @@ package struct Recipe {
                         ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions"))
         }
         // A network that reads any shape lets the files tell theirs.
-        run.network.backbone = .grid
+        let hasRings = try run.data.transform == .quantiles && run.data.openCalorimeter()?.grid != nil
+        run.network.backbone =
+            hasRings && (!givenKeys.contains("network.type") || given.network.backbone == .rings) ? .rings : .grid
         try ArrayKind.readFiles(into: &run)
-        let shape = run.data.transform.dividesEnergy ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
+        let isRow = run.data.transform.dividesEnergy && run.network.backbone != .rings
+        let shape = isRow ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
         let examples = try run.kind.open()
+        if let symmetry = try ArrayKind(run).symmetry(of: examples) {
+            apply { $0.network.knowsAngles = !symmetry.turns }
+            notes.append(
+                (symmetry.turns
+                    ? "turned showers are like the data"
+                    : "the showers prefer some angles, so each gets weights of its own")
+                    + (symmetry.mirrors
+                        ? "; they twist to neither side" : "; they twist to one side, which the network can learn"))
+        }
         if !run.data.transform.dividesEnergy, !run.teacher.isGiven {
             let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
             let values = try examples.examples(some).pixels
@@ -161,6 +175,24 @@ package struct Recipe {
             apply { $0.data.whitening = Rules.whitening(of: shape, shareOfZeros: shareOfZeros) }
         }
         return (shape, examples.count)
+    }
+
+    /// Files with the CaloChallenge's arrays hold showers, and their width tells a built-in detector. Showers get their own transform.
+    private mutating func findShowers(_ path: String) throws {
+        if let cells = ArrayFile.cellCountOfShowers(at: path), [[], ["showers"]].contains(run.data.values.names) {
+            let known = Calorimeter.builtIn.first { $0.value.cellCount == cells }?.key
+            if let detector = run.data.calorimeter.isEmpty ? known : run.data.calorimeter {
+                apply {
+                    ($0.data.values.names, $0.data.conditions, $0.data.calorimeter) = (
+                        ["showers"], ["incident_energies"], detector
+                    )
+                }
+            } else {
+                notes.append(
+                    "these seem to be showers; their own recipe needs the detector's binning file in data.calorimeter")
+            }
+        }
+        if !run.data.calorimeter.isEmpty { apply { $0.data.transform = .quantiles } }
     }
 
     private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {
@@ -221,8 +253,10 @@ package struct Recipe {
             "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: Double($1) * $2))"
         }
         let total = stages.reduce(pace.fixed) { $0 + Double($1.1) * $1.2 }
+        let found =
+            run.data.calorimeter.isEmpty ? "\(kind) of \(size)" : "showers in the calorimeter \(run.data.calorimeter)"
         return [
-            "found \(NumberText.count(count)) \(kind) of \(size)",
+            "found \(NumberText.count(count)) \(found)",
             "chose \(run.teacher.isGiven ? "the teacher's" : "a") \(run.network.backbone.rawValue) network of \(NumberText.count(weightCount)) weights, "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
             lengths.joined(separator: ", "),

@@ -61,10 +61,12 @@ package enum Rules {
         -> NetworkConfiguration
     {
         let isRow = shape.gridSizes.isEmpty
-        let mostOperations = usualOperations(shape) * budget.scale.squareRoot()
+        let mostOperations = usualOperations(network, shape) * budget.scale.squareRoot()
         let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
         let candidates = (0..<16).lazy.map { size in
-            isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
+            network.backbone == .rings
+                ? rings(network, size: size)
+                : isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
         }
         let fitting = candidates.prefix { candidate in
             let denoiser = Denoiser(candidate)
@@ -78,6 +80,15 @@ package enum Rules {
         (network.backbone, network.arraySizes, network.attentionResolutions) = (.mlp, [], [])
         (network.channelMultipliers, network.channelMultiplierEmbedding) = ([1], 1)
         (network.channels, network.blocks) = ([32, 48][size % 2] << (size / 2), 2 + size / 6)
+        return network
+    }
+
+    /// Each block lets a cell see one layer further, so depth comes before width.
+    private static func rings(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        var network = data
+        (network.channelMultipliers, network.channelMultiplierEmbedding, network.attentionResolutions) = ([1], 2, [])
+        let small = [(16, 2), (16, 4), (32, 3), (32, 4), (32, 6)]
+        (network.channels, network.blocks) = size < small.count ? small[size] : (16 * (size - 2), 6)
         return network
     }
 
@@ -117,7 +128,9 @@ package enum Rules {
     }
 
     /// What one call for one example may cost in ten minutes on two cores.
-    private static func usualOperations(_ shape: ExampleShape) -> Double { shape.gridSizes.isEmpty ? 6e5 : 3.8e7 }
+    private static func usualOperations(_ network: NetworkConfiguration, _ shape: ExampleShape) -> Double {
+        network.backbone == .rings ? 7e7 : shape.gridSizes.isEmpty ? 6e5 : 3.8e7
+    }
 
     /// The floating-point operations of one call for one example.
     private static func operations(of denoiser: Denoiser) -> Double {
@@ -141,8 +154,10 @@ package enum Rules {
     package static func setBatches(_ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
         let microbatches = powerOfTwo(atLeast: Double(max(4, run.launch.ranks)))
-        let (usual, leastPart) = shape.gridSizes.isEmpty ? (512.0, 32) : (32.0, 4)
-        let cost = max(budget.scale.squareRoot(), operations(of: Denoiser(run.network)) / usualOperations(shape))
+        let (usual, leastPart) =
+            run.network.backbone == .rings ? (16.0, 4) : shape.gridSizes.isEmpty ? (512.0, 32) : (32.0, 4)
+        let cost = max(
+            budget.scale.squareRoot(), operations(of: Denoiser(run.network)) / usualOperations(run.network, shape))
         let batch = max(powerOfTwo(atLeast: 0.7 * usual * (budget.scale / cost).squareRoot()), leastPart * microbatches)
         (run.teacher.batch, run.teacher.microbatches) = (batch, microbatches)
         (run.distil.batch, run.distil.microbatches) = (batch, microbatches)
@@ -186,10 +201,23 @@ package enum Rules {
         }
     }
 
+    /// The cells of a shower are nearly independent once the layers are known. What is left shows only at noise levels near their
+    /// deviation, and is too little for the critic's own head. The discriminator of layers leads, and matching keeps the rest in place.
+    package static func setShowerLosses(_ run: inout RunConfiguration) {
+        (run.teacher.logSigmaMean, run.teacher.logSigmaDeviation) = (-0.6, 1)
+        (run.distil.minIndex, run.distil.maxIndex) = (210, 475)
+        run.distil.studentSigmas[0] = 2.5
+        (run.distil.ganWeight, run.distil.criticGanWeight) = (0, 1)
+        (run.distil.observableShare, run.distil.coverageShare) = (18, 0)
+        run.distil.studentLearningRate /= 2
+    }
+
     // MARK: - Time
 
     /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
     private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
+    /// A student of showers only has to learn that its noise passes through.
+    private static let showerImitationShare = 0.03
     /// The classifier is small, and gains little from more.
     private static let mostClassifierSteps = 4000.0
     /// The share of all time in which the evaluation draws.
@@ -222,7 +250,9 @@ package enum Rules {
         set(
             "classifier.steps", &run.classifier.steps, &never,
             share: min(classifierShare, mostClassifierSteps * pace.classifier / training), pace.classifier)
-        set("imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps, share: imitationShare, pace.imitate)
+        set(
+            "imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps,
+            share: run.network.backbone == .rings ? showerImitationShare : imitationShare, pace.imitate)
         set(
             "distil.studentUpdates", &distil.studentUpdates, &run.distil.checkpointEverySteps,
             share: max(0.1, rest / training), pace.distil)

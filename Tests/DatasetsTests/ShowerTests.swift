@@ -109,10 +109,10 @@ struct ShowerTests {
         // The angles are -90 and 90 degrees, so all of it lies along phi: 1/4 at -50 mm and 3/4 at +200 mm.
         let values = observables.values(cells: [10, 20, 0, 0, 60], incidentEnergy: 100)
         let expected: [String: Float] = [
-            "visible share of the energy": 0.9, "log10 of the energy in layer 0": 1,
-            "log10 of the energy in layer 3": log10(80),
-            "centre in eta, layer 3": 0, "centre in phi, layer 3": 1.375, "width in eta, layer 3": 0,
-            "width in phi, layer 3": 1.0825,
+            "visible share of the energy": 0.9, "log10 of the energy in layer 0 (MeV)": 1,
+            "log10 of the energy in layer 3 (MeV)": log10(80),
+            "centre in eta, layer 3 (mm)": 0, "centre in phi, layer 3 (mm)": 137.5, "width in eta, layer 3 (mm)": 0,
+            "width in phi, layer 3 (mm)": 108.2532,
         ]
         #expect(observables.names.count == expected.count)
         for (name, value) in zip(observables.names, values) {

@@ -43,15 +43,88 @@ import Testing
             (network.backbone, network.channels, network.arraySizes, network.patch) = (.dit, 64, [4, 6], [1, 2])
             (network.periodicAxis, network.prediction, network.noiseSchedule) = (2, .flow, .flow)
         }
+        return student(network, sigmas: sigmas, transform, deviation: isTransformer ? 0.07 : 0.2)
+    }
+
+    private static func student(
+        _ network: NetworkConfiguration, sigmas: [Double], _ transform: ArrayTransform?, deviation: Float
+    ) -> Parts {
         let weights = NetworkWeights(Denoiser(network).layout, seed: 1)
         for (index, weight) in weights.named.enumerated() {
             RandomStream(seed: 1, purpose: .initialWeights).normal(into: weight.value.buffer, step: 0, sample: index)
-            for place in weight.value.buffer.indices { weight.value.buffer[place] *= isTransformer ? 0.07 : 0.2 }
+            for place in weight.value.buffer.indices { weight.value.buffer[place] *= deviation }
         }
         return Parts(
             description: NetworkDescription(network, studentSigmas: sigmas, transform: transform), weights: weights,
-            transform: transform)
+            transform: transform ?? ArrayTransform(picturesOf: network))
     }
+
+    /// Students with convolutions, of the kinds that the rules choose. The showers have enough cells for Winograd's algorithm.
+    private static func convolutionalStudents() throws -> [(name: String, parts: Parts, condition: Float)] {
+        func examples(_ count: Int) -> [[Float]] {
+            (0..<60).map {
+                RandomStream(seed: 2, purpose: .checkNoise).normal(Shape(1, count), step: 0, firstSample: $0).elements
+            }
+        }
+        let conditions = (0..<60).map { [Float(300 + $0)] }
+        var network = NetworkConfiguration(
+            backbone: .grid, resolution: 6, imageChannels: 3, classes: 3, channelMultipliers: [1, 2],
+            attentionResolutions: [])
+        var students = [("pictures", student(network, sigmas: [2.5, 0.5], nil, deviation: 0.1), Float(2))]
+        (network.resolution, network.classes, network.conditional, network.numberCount) = (1, 1, false, 1)
+        for (name, sizes, patch) in [("series", [2, 37], [2, 4]), ("maps", [9, 13], [2, 2])] {
+            let count = sizes.reduce(1, *)
+            (network.arraySizes, network.patch, network.imageChannels) = (sizes, patch, count)
+            let transform = try ArrayTransform(
+                .linear, sizes: sizes, detector: nil, examples: examples(count), conditions: conditions)
+            students.append((name, student(network, sigmas: [2.5], transform, deviation: 0.1), 330))
+        }
+        let transform = try ArrayTransform(
+            .quantiles, sizes: [448],
+            detector: .init(parts: Array(repeating: 16, count: 28), rings: Array(repeating: 2, count: 28)),
+            examples: examples(448).map { $0.map { $0 > 0 ? exp($0) : 0 } }, conditions: conditions, drawsLayers: true)
+        (network.backbone, network.arraySizes, network.patch, network.channelMultipliers) = (
+            .rings, [28, 8, 2], [], [1]
+        )
+        (network.imageChannels, network.numberCount, network.blocks, network.knowsAngles) = (
+            448, transform.numberCount, 2, true
+        )
+        return students + [("rings", student(network, sigmas: [2.5, 0.5], transform, deviation: 0.1), 330)]
+    }
+
+    @Test("Students with convolutions make the same examples as C files, and in ONNX Runtime if it is there")
+    func convolutions() throws {
+        let (folder, students) = (try TemporaryFolder(), try Self.convolutionalStudents())
+        for (name, parts, _) in students {
+            try Student(parts.description, parts.weights).writeC(to: "\(folder.path)/\(name).c")
+            try Student(parts.description, parts.weights).writeONNX(to: "\(folder.path)/\(name).onnx")
+        }
+        let library = try Self.library(of: students.map(\.name), in: folder)
+        defer { dlclose(library) }
+        for (name, parts, condition) in students {
+            let student = try Student(parts.description, parts.weights)
+            let expected =
+                name == "pictures"
+                ? try student.images(labels: [Int(condition)], seed: 7).values
+                : try student.examples(conditions: [[condition]], seed: 7)[0]
+            let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
+            var values = expected.map { _ in Float.nan }
+            #expect(generate([condition], 7, 0, &values) == 0 && generate([-1], 7, 0, &values) == 1)
+            Self.expectEqual(values, expected, name + " in C")
+            guard ONNXRuntime.isThere else { continue }
+            var inputs = ["conditions": [[Double(condition)]]]
+            for call in student.sigmas.indices {
+                let noise = RandomStream(seed: 7, purpose: .evaluationNoise, draw: call).normal(
+                    Shape(1, student.noiseCount), step: 0, firstSample: 0)
+                inputs[call == 0 ? "noise" : "noise\(call)"] = [noise.elements.map(Double.init)]
+            }
+            let outputs = try ONNXRuntime.outputs(of: [("\(folder.path)/\(name).onnx", inputs)])[0]
+            Self.expectEqual(try #require(outputs["examples"])[0].map { Float($0) }, expected, name + " in ONNX")
+        }
+    }
+
+    private typealias Generator =
+        @convention(c) (UnsafePointer<Float>, UInt64, UInt64, UnsafeMutablePointer<Float>) -> Int32
 
     /// Compiles C files into a library and opens it. Warnings are errors.
     private static func library(of names: [String], in folder: TemporaryFolder) throws -> UnsafeMutableRawPointer {
@@ -93,10 +166,6 @@ import Testing
         for (name, _, student) in students { try student.writeC(to: "\(folder.path)/\(name).c") }
         let library = try Self.library(of: students.map(\.name), in: folder)
         defer { dlclose(library) }
-        typealias Generator =
-            @convention(c) (
-                UnsafePointer<Float>, UInt64, UInt64, UnsafeMutablePointer<Float>
-            ) -> Int32
         for (name, conditionCount, student) in students {
             let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
             let conditions = Self.conditions.map { Array(($0 + $0).prefix(conditionCount)) }

@@ -17,7 +17,8 @@ package func writeArrays(to path: String, _ arrays: [(name: String, sizes: [Int]
 extension ArrayTransform {
     /// Learns from all examples of one array of float32, with one array of conditions.
     package init(
-        _ kind: Kind, sizes: [Int], detector: Detector? = nil, examples: [[Float]], conditions: [[Float]]? = nil
+        _ kind: Kind, sizes: [Int], detector: Detector? = nil, examples: [[Float]], conditions: [[Float]]? = nil,
+        drawsLayers: Bool = false
     ) throws {
         let known = conditions?[0].count ?? 0
         try self.init(
@@ -26,7 +27,8 @@ extension ArrayTransform {
                 values: [Field(name: "values", sizes: sizes, kind: .float32)],
                 conditions: known == 0 ? [] : [Field(name: "energy", sizes: [known], kind: .float32)]),
             detector: detector,
-            sample: examples.indices.map { (examples[$0].map(Double.init), conditions?[$0].map(Double.init) ?? []) })
+            sample: examples.indices.map { (examples[$0].map(Double.init), conditions?[$0].map(Double.init) ?? []) },
+            drawsLayers: drawsLayers)
     }
 
     /// ``encoded(_:conditions:number:sigmaData:)`` for data in float32.

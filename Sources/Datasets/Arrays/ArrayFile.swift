@@ -231,4 +231,12 @@ extension ArrayFile {
             return (names, others.map(\.name))
         }
     }
+
+    /// The cells of a shower, if the files have the CaloChallenge's arrays `showers` and `incident_energies`; nil for others.
+    package static func cellCountOfShowers(at path: String) -> Int? {
+        guard let file = try? withRows(files(at: path)).first,
+            (try? openFile(file, array: "incident_energies"))?.width == 1
+        else { return nil }
+        return try? openFile(file, array: "showers").width
+    }
 }

@@ -10,8 +10,8 @@ package struct CriticNetwork: Sendable {
     /// The adapters that student and critic train instead of the denoiser's weights; nil if they train all of these.
     package let adapters: LowRankAdapters?
     private let heads: [DiscriminatorHead]
-    /// Nil without a discriminator on observables.
-    let observableHead: ObservableHead?
+    /// The discriminator on observables is one of these, if there is any.
+    let observableHead: ObservableHead?, partHead: PartHead?
     /// They condition the network on the student's call. Nil without this condition.
     private let callVectors: CallVectors?
     /// The weights of denoiser and heads that are trained.
@@ -23,10 +23,10 @@ package struct CriticNetwork: Sendable {
     /// U-Net the end of the encoder, as in the paper. `headGroups` is the number of groups in their normalisations, 32 in
     /// the paper. `calls` is the number of the student's calls that the critic tells apart.
     ///
-    /// Without any feature, there is no head. `observableWidth` is that of the rows of ``RealObservables``; 0: no head reads them.
+    /// Without any feature, there is no head. A further one reads the `observables`, if they are given.
     package init(
         _ denoiser: Denoiser, adapters: LowRankAdapters? = nil, features: [Feature] = [], headGroups: Int = 32,
-        calls: Int = 1, observableWidth: Int = 0
+        calls: Int = 1, observables: RealObservables? = nil
     ) {
         (self.denoiser, self.adapters) = (denoiser, adapters)
         let network = denoiser.backbone
@@ -37,11 +37,13 @@ package struct CriticNetwork: Sendable {
                 DiscriminatorHead(&layout, "head", of: $0, groups: headGroups)
             } : features.map { DiscriminatorHead(&layout, "head.\($0.name)", of: $0, groups: headGroups) }
         callVectors = calls > 1 ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
-        observableHead = observableWidth > 0 ? ObservableHead(&layout, width: observableWidth) : nil
+        partHead = observables?.parts.map { PartHead(&layout, $0) }
+        observableHead = partHead == nil ? observables.map { ObservableHead(&layout, width: $0.width) } : nil
         self.layout = layout
     }
 
-    package init(_ denoiser: Denoiser, _ configuration: DistillationConfiguration, observableWidth: Int = 0) {
+    package init(_ denoiser: Denoiser, _ configuration: DistillationConfiguration, observables: RealObservables? = nil)
+    {
         let adapters =
             configuration.loraRank == 0
             ? nil
@@ -61,7 +63,7 @@ package struct CriticNetwork: Sendable {
         self.init(
             denoiser, adapters: adapters, features: features, headGroups: groups,
             calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1,
-            observableWidth: configuration.observableShare > 0 ? observableWidth : 0)
+            observables: configuration.observableShare > 0 ? observables : nil)
     }
 
     /// The student's starting weights: the teacher's, or adapters that change nothing yet.

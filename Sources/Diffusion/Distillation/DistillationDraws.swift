@@ -58,8 +58,8 @@ package struct DistillationDraws {
     package var critic: NoiseDraw?
     package var realGAN: NoiseDraw?
     package var fakeGAN: NoiseDraw?
-    /// Nil without a loss on observables.
-    package var observables: ObservableDraws?
+    /// Each is nil without a loss that reads it.
+    package var observables: ObservableDraws?, parts: PartDraws?
 
     package init(
         student: StudentDraw, condition: Condition, realImages: Tensor, realCondition: Condition, matching: NoiseDraw?,
@@ -128,6 +128,19 @@ package struct DistillationDraws {
                     : comparedDraw(.criticIndex, .criticNoise),
             realGAN: usesGAN ? draw(.realGANIndex, .realGANNoise, judged) : nil,
             fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
+    }
+
+    /// Adds what the configuration's losses on observables need.
+    package mutating func add(
+        _ real: RealObservables, _ configuration: DistillationConfiguration, seed: UInt64, step: Int, firstSample: Int
+    ) {
+        if configuration.observableShare > 0, let own = real.parts {
+            parts = PartDraws(own, real: realImages, realCondition, seed: seed, step: step, firstSample: firstSample)
+        }
+        if configuration.coverageShare > 0 || configuration.observableShare > 0 && parts == nil {
+            observables = ObservableDraws(
+                real, count: condition.count, seed: seed, step: step, firstSample: firstSample)
+        }
     }
 
     /// The student's call that a microbatch trains. There are `calls` of them.

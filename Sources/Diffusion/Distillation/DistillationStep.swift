@@ -95,7 +95,7 @@ package struct DistillationStep: Sendable {
         observables: RealObservables? = nil
     ) {
         self.init(
-            CriticNetwork(denoiser, configuration, observableWidth: observables?.width ?? 0),
+            CriticNetwork(denoiser, configuration, observables: observables),
             teacher: teacher, studentSigmas: configuration.studentSigmas.map { Float($0) },
             teacherGuidance: Float(configuration.teacherGuidance),
             matchingWeight: Float(configuration.matchingWeight),
@@ -127,7 +127,7 @@ package struct DistillationStep: Sendable {
             }
         }
         let observed = observe(images.value, draws, networks)
-        var slopes = observed?.slopes ?? [:]
+        var slopes = observed.slopes
         (slopes[.matching], slopes[.gan]) = (matching?.slope, adversarial?.gradient)
 
         let norms = slopes.mapValues(gradientNorm)
@@ -143,7 +143,7 @@ package struct DistillationStep: Sendable {
         tape.backward([(images, imageGradient)])
         return StudentResult(
             images: images.value, matching: matching?.result, adversarialLoss: adversarial?.loss,
-            observedRows: observed?.rows, norms: norms, imageGradient: imageGradient,
+            observedRows: observed.rows, norms: norms, imageGradient: imageGradient,
             observation: StudentObservation(
                 images: ImageStatistics(images.value), matching: matching?.observation,
                 ganGradient: norms[.gan].map { $0 * (shares.weight(of: .gan, among: norms) ?? 1) }))
@@ -190,20 +190,30 @@ package struct DistillationStep: Sendable {
         return LossGradient(loss: loss.loss, gradient: slope)
     }
 
-    /// The rows of the images' observables, and the gradients at the images of the losses on them.
+    /// The rows of the images' observables that the discriminator reads, and the gradients at the images of the losses on observables.
     private func observe(
         _ images: Tensor, _ draws: DistillationDraws, _ networks: Networks
-    ) -> (rows: Tensor, slopes: [StudentLoss: Tensor])? {
-        guard let observables, let draw = draws.observables else { return nil }
-        let (rows, gradient) = observables.observe(images, draws.condition)
-        var slopes: [StudentLoss: Tensor] = [:]
-        slopes[.observables] = critic.observableHead.map { head in
-            deceive(rows, weight: 1) {
-                head(observables.decorrelated($0), noise: draw.generatedNoise, .frozen(networks.critic))
-            }.gradient
+    ) -> (rows: Tensor?, slopes: [StudentLoss: Tensor]) {
+        var (read, slopes) = (Tensor?.none, [StudentLoss: Tensor]())
+        if let observables, let draw = draws.observables {
+            let (rows, gradient) = observables.observe(images, draws.condition)
+            slopes[.observables] = critic.observableHead.map { head in
+                gradient(
+                    deceive(rows, weight: 1) {
+                        head(observables.decorrelated($0), noise: draw.generatedNoise, .frozen(networks.critic))
+                    }.gradient)
+            }
+            if covers { slopes[.coverage] = gradient(energyDistance(rows, to: draw.real).gradient) }
+            read = rows
         }
-        if covers { slopes[.coverage] = energyDistance(rows, to: draw.real).gradient }
-        return (rows, slopes.mapValues { withoutOutliers(gradient($0)) })
+        if let parts = observables?.parts, let draw = draws.parts, let head = critic.partHead {
+            let ((rows, gradient), tape) = (parts.observe(images, draws.condition), Tape())
+            let copy = tape.input(rows)
+            tape.backward(
+                PartHead.loss(head.margins(of: copy, draw, .frozen(networks.critic)), .generated, weight: 1).seeds)
+            (read, slopes[.observables]) = (rows, copy.slot?.gradient.map(gradient))
+        }
+        return (read, slopes.mapValues(withoutOutliers))
     }
 
     /// Shortens the gradients of single images to ten times the median. That of a logarithm has no bound.
@@ -298,6 +308,14 @@ package struct DistillationStep: Sendable {
     private func observableHeadLoss(
         _ draws: DistillationDraws, images: Tensor, rows: Tensor?, _ weights: BoundWeights, _ tape: Tape
     ) -> Float? {
+        if let parts = observables?.parts, let draw = draws.parts, let head = critic.partHead {
+            let generated = Variable(rows ?? parts.observe(images, draws.condition).rows)
+            let (loss, seeds) = PartHead.loss(
+                head.margins(of: generated, draw, weights), .real, weight: criticGANWeight)
+            tape.backward(seeds)
+            // The other head's has a term for each side.
+            return 2 * loss
+        }
         guard let observables, let draw = draws.observables, let head = critic.observableHead else { return nil }
         func judge(_ rows: Tensor, _ noise: Tensor, _ target: AdversarialTarget) -> Float {
             let logits = head(observables.decorrelated(Variable(rows)), noise: noise, weights)

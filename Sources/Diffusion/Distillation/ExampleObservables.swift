@@ -3,8 +3,8 @@ import Glibc
 
 /// A few numbers that describe an example as people get it, such as its spectrum. Losses compare them with those of real data.
 package protocol ExampleObservables: Sendable {
-    /// The observables of an example in the networks' numbers. All examples have equally many.
-    func observe(_ example: [Float]) -> Observation
+    /// The observables of an example in the networks' numbers. All examples have equally many. `numbers` are those of its condition.
+    func observe(_ example: [Float], numbers: [Float]) -> Observation
 }
 
 /// Numbers that follow from an example, and the way back for a gradient.
@@ -21,8 +21,11 @@ package struct Observation {
 /// The observables of real examples, and the units in which others are compared with them.
 ///
 /// A *row* has the observables of an example, standardised and with shortened tails, and then what is known about the example.
+/// ``PartObservables`` contain that already.
 package struct RealObservables: Sendable {
     private let observables: any ExampleObservables
+    /// Nil unless they are ``PartObservables``.
+    let parts: StandardParts?
     private let classes: Int
     private var medians: [Float] = [], spreads: [Float] = []
     /// `[width, width]` and `[width]`.
@@ -36,7 +39,8 @@ package struct RealObservables: Sendable {
     /// `classes` is the number of labels that a row tells apart; 0 leaves them out.
     package init(_ observables: any ExampleObservables, examples: Tensor, _ condition: Condition, classes: Int) {
         (self.observables, self.classes) = (observables, classes)
-        let all = values(of: examples)
+        parts = (observables as? any PartObservables).map { StandardParts($0, examples: examples, condition) }
+        let all = values(of: examples, condition)
         let count = all.count / condition.count
         for column in 0..<count {
             let own = stride(from: column, to: all.count, by: count).map { all[$0] }
@@ -54,12 +58,12 @@ package struct RealObservables: Sendable {
     package var width: Int { rows.shape[1] }
 
     /// The observables of examples `[N, ...]`, as `[N, count]`.
-    package func values(of examples: Tensor) -> [Float] {
-        Self.observe(examples, observables, \.values).flatMap(\.self)
+    package func values(of examples: Tensor, _ condition: Condition) -> [Float] {
+        Self.observe(examples, condition, observables, \.values).flatMap(\.self)
     }
 
     package func rows(of examples: Tensor, _ condition: Condition) -> Tensor {
-        rows(values: values(of: examples), condition)
+        rows(values: values(of: examples, condition), condition)
     }
 
     /// Formula: 2 asinh(z / 2) of each standardised value z.
@@ -67,7 +71,7 @@ package struct RealObservables: Sendable {
         var numbers: [Float] = []
         for n in 0..<condition.count {
             for column in 0..<count { numbers.append(2 * asinh(half(values[n * count + column], column))) }
-            numbers += condition.numbers[n]
+            if parts == nil { numbers += condition.numbers[n] }
             for label in 0..<classes { numbers.append(label == condition.labels[n] ? 2 : 0) }
         }
         return Tensor(numbers, Shape(condition.count, numbers.count / condition.count))
@@ -90,7 +94,7 @@ package struct RealObservables: Sendable {
 
     /// The rows of examples, and the gradient by the examples for one by the rows.
     func observe(_ examples: Tensor, _ condition: Condition) -> (rows: Tensor, gradient: (Tensor) -> Tensor) {
-        let observations = Self.observe(examples, observables, \.self)
+        let observations = Self.observe(examples, condition, observables, \.self)
         return (
             rows(values: observations.flatMap(\.values), condition),
             { byRows in
@@ -108,11 +112,13 @@ package struct RealObservables: Sendable {
     }
 
     private static func observe<Part>(
-        _ examples: Tensor, _ observables: any ExampleObservables, _ part: (Observation) -> Part
+        _ examples: Tensor, _ condition: Condition, _ observables: any ExampleObservables, _ part: (Observation) -> Part
     ) -> [Part] {
         let (size, numbers) = (examples.shape.countPerSample, examples.buffer)
         return withExtendedLifetime(examples) {
-            (0..<examples.shape[0]).map { part(observables.observe(Array(numbers[$0 * size..<($0 + 1) * size]))) }
+            (0..<examples.shape[0]).map {
+                part(observables.observe(Array(numbers[$0 * size..<($0 + 1) * size]), numbers: condition.numbers[$0]))
+            }
         }
     }
 

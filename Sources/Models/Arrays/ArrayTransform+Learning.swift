@@ -27,7 +27,8 @@ extension ArrayTransform {
     /// `all` visits all `count` examples, for the ends of each column; it may leave the values out unless it is asked for them.
     /// Without it, the sample is all.
     ///
-    /// A `whitening` above 0 is the strength of ``Whitening``, for the kinds that do not divide an energy.
+    /// A `whitening` above 0 is the strength of ``Whitening``, for the kinds that do not divide an energy. `drawsLayers` is for
+    /// `quantiles`, see ``layerQuantiles``.
     ///
     /// With `isEarlier`, it is the transform that versions up to 4662535 have learnt, to the bit. It knows neither the nature of
     /// a column nor the order of axes.
@@ -35,7 +36,7 @@ extension ArrayTransform {
     /// Throws: `ArrayFault` if the values cannot be scaled in this way, with the number of an example in the sample.
     package init(
         _ kind: Kind, sizes: [Int], fields: Fields, detector: Detector? = nil, sample: [Row], count: Int? = nil,
-        whitening strength: Double = 0, isEarlier: Bool = false,
+        whitening strength: Double = 0, drawsLayers: Bool = false, isEarlier: Bool = false,
         all: ((_ needsValues: Bool, _ visit: (Row) -> Void) throws -> Void)? = nil
     ) throws {
         precondition(detector != nil || !kind.dividesEnergy, "ArrayTransform: \(kind) without a detector")
@@ -67,7 +68,8 @@ extension ArrayTransform {
             let energies = sample.map { Float($0.conditions[0]) }
             if kind == .quantiles {
                 let quantiles = ShowerQuantiles(
-                    showers, energies: energies, cellCounts: detector.parts, ringCounts: detector.rings, least: least)
+                    showers, energies: energies, cellCounts: detector.parts, ringCounts: detector.rings, least: least,
+                    drawsLayers: drawsLayers)
                 (scaling, values, energyDependence) = (.quantiles(quantiles), Spread(width: quantiles.width), nil)
             } else {
                 let (scaling, hasRoots) = (Scaling.shares(parts: detector.parts), kind == .sharesByEnergy)
@@ -137,6 +139,18 @@ extension ArrayTransform {
         conditions = Spread(narrowed.map { Self.scaled($0, areLogarithms) })
     }
 
+    /// For the export of a network of pictures: it leaves the pixels as they are, and its condition is the class, if there are any.
+    package init(picturesOf network: NetworkConfiguration) {
+        let (side, classes) = (network.resolution, network.labelCount)
+        let labels = classes == 0 ? [] : [Field(name: "label", words: (0..<classes).map { "class \($0)" })]
+        (sizes, conditionWidths) = ([side, side, network.imageChannels], labels.map(\.width))
+        fields = Fields(values: [Field(name: "pixels from -1 to 1", sizes: sizes, kind: .float32)], conditions: labels)
+        (scaling, cellPlaces, threshold, negligible, energyDependence) = (.linear, nil, nil, nil, nil)
+        values = Spread(width: sizes.reduce(1, *), deviation: Float(network.sigmaData))
+        conditionColumns = labels.map { ConditionColumn(of: $0, range: 0...Double(classes - 1), sample: []) }
+        (areLogarithms, conditions) = (Array(repeating: false, count: classes), Spread(width: classes))
+    }
+
     /// Squares of the energies and of their ratios must stay within float32.
     private static let energies = 1e-15...1e15
 
@@ -195,7 +209,7 @@ extension ArrayTransform.Detector {
     /// Where an example of these sizes has each cell; nil if it has them in the detector's order.
     ///
     /// Throws: if the sizes are not the detector's, or do not tell the order of its axes.
-    fileprivate func places(inExamplesOf sizes: [Int]) throws(ArrayFault) -> [Int]? {
+    package func places(inExamplesOf sizes: [Int]) throws(ArrayFault) -> [Int]? {
         let (cells, width) = (parts.reduce(0, +), sizes.reduce(1, *))
         guard cells == width else { throw ArrayFault(.otherDetector(cells: cells, values: width)) }
         /// Where an axis ends, counted in cells. Axes that are joined into one leave an end out.

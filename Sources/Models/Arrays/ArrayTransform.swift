@@ -72,8 +72,9 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     struct Spread: Sendable, Equatable, Codable {
         let means: [Float], deviations: [Float]
 
-        /// Changes nothing.
-        init(width: Int) { (means, deviations) = ((0..<width).map { _ in 0 }, (0..<width).map { _ in 1 }) }
+        init(width: Int, deviation: Float = 1) {
+            (means, deviations) = (Array(repeating: 0, count: width), Array(repeating: deviation, count: width))
+        }
 
         init(_ rows: [[Float]]) {
             let width = rows.first?.count ?? 0
@@ -95,18 +96,26 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         func original(_ row: [Float]) -> [Float] { row.indices.map { row[$0] * deviations[$0] + means[$0] } }
     }
 
-    /// How many numbers a network makes for an example.
+    /// The numbers of an example, and the places of those that a network makes. The others are drawn.
     package var width: Int { values.means.count }
-    /// How many numbers are known about an example, and how many a network reads of them: one for each class.
-    package var conditionCount: Int { conditionColumns?.count ?? numberCount }
-    package var numberCount: Int { conditions.means.count }
+    package var networkPlaces: Range<Int> { (layerQuantiles?.order ?? 0)..<width }
+    /// How many numbers are known about an example, how many they are with one for each class, and how many a network reads.
+    package var conditionCount: Int { conditionColumns?.count ?? encodedCount }
+    private var encodedCount: Int { conditions.means.count }
+    package var numberCount: Int { encodedCount + (layerQuantiles?.grid.map(LayerNumbers.count(in:)) ?? 0) }
+
+    /// Nil unless the numbers of a shower's total and layers are drawn. The network then makes only those of the cells, and reads
+    /// ``LayerNumbers`` after the conditions.
+    package var layerQuantiles: ShowerQuantiles? {
+        if case .quantiles(let quantiles) = scaling, quantiles.drawsLayers { quantiles } else { nil }
+    }
 
     /// The width for values of such sizes, before the transform is known.
     package static func width(_ kind: Kind, sizes: [Int], parts: [Int]) -> Int {
         sizes.reduce(1, *) + (kind.dividesEnergy ? 1 + parts.count : 0)
     }
 
-    /// The ``numberCount`` for such conditions.
+    /// How many numbers such conditions are, with one for each class.
     package static func numberCount(of conditions: [Field]) -> Int {
         conditions.reduce(0) { $0 + ($1.words?.count ?? $1.width) }
     }
@@ -150,8 +159,13 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     }
 
     /// True if the transform belongs to a network that makes `width` numbers and reads `numberCount`.
-    /// False if its own parts do not belong together, as in a damaged file.
     package func fits(width: Int, numberCount: Int) -> Bool {
+        isIntact && networkPlaces.count == width && self.numberCount == numberCount
+    }
+
+    /// False in a damaged file.
+    package var isIntact: Bool {
+        let numberCount = encodedCount
         var valueCount = width
         switch scaling {
         case .linear, .logarithm: break
@@ -174,8 +188,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
                 }
         }
         let columns = conditionColumns ?? areLogarithms.map { _ in ConditionColumn(range: 0...0) }
-        return values.means.count == width && values.deviations.count == width
-            && conditions.means.count == numberCount && conditions.deviations.count == numberCount
+        return values.deviations.count == width && conditions.deviations.count == numberCount
             && areLogarithms.count == numberCount && energyDependence?.fits(width: width) ?? true
             && product(sizes) == Double(valueCount) && cellPlaces.map { $0.sorted() == Array(0..<valueCount) } ?? true
             && columns.allSatisfy { $0.least <= $0.most && 0 < $0.width && $0.width <= numberCount }
@@ -222,6 +235,12 @@ extension ArrayTransform {
         conditions.standard(Self.scaled(Self.narrowed(row, conditionColumns), areLogarithms))
     }
 
+    /// All that a network reads about an example, whose `drawn` numbers are those before the ``networkPlaces``.
+    package func known(conditions row: [Double], drawn: some Sequence<Float>, sigmaData: Float) -> [Float] {
+        encoded(conditions: row)
+            + (layerQuantiles?.layerNumbers(drawn.map { $0 / sigmaData }, energy: Float(row[0])) ?? [])
+    }
+
     static func narrowed(_ conditions: [Double], _ columns: [ConditionColumn]?) -> [Float] {
         columns.map { zip($0, conditions).flatMap { $0.narrowed($1) } } ?? conditions.map { Float($0) }
     }
@@ -261,6 +280,11 @@ extension ArrayTransform {
 // MARK: - From a network to the data
 
 extension ArrayTransform {
+    /// The numbers before the ``networkPlaces``, for as many standard normal ones.
+    package func drawn(_ noise: [Float], conditions: [Double], sigmaData: Float) -> [Float] {
+        layerQuantiles?.drawn(noise, energy: Float(conditions[0])).map { $0 * sigmaData } ?? []
+    }
+
     /// Turns a network's numbers into an example with the units and the order of the data. `conditions` have these units too.
     package func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         decoded(unwhitened: whitening?.restored(row) ?? row, conditions: conditions, sigmaData: sigmaData)

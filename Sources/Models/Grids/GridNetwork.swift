@@ -172,7 +172,7 @@ struct GridNetwork: Backbone {
             for block in encoder[index] { stream = block(stream, level, embedding.vector, weights) }
             states.append(stream)
         }
-        let found = wanted.map { _ in Self.moments(of: states) }
+        let found = wanted.map { _ in moments(of: states) }
         guard wantsOutput else { return found }
 
         let vector = summary(stream, embedding.vector, weights)
@@ -188,13 +188,14 @@ struct GridNetwork: Backbone {
         }
         return found + [add(written(offset), multiply(written(gain), convert(x, to: .float32)))]
     }
+}
 
-    private static func moments(of states: [Variable]) -> Variable {
-        let moments = states.map { convert($0, to: .float32) }.flatMap {
-            [meanOfPixels($0), meanOfPixels(multiply($0, $0))]
-        }
-        return moments.dropFirst().reduce(moments[0], concatenate)
+/// The mean and the mean square of each channel of some images, side by side.
+func moments(of states: [Variable]) -> Variable {
+    let moments = states.map { convert($0, to: .float32) }.flatMap {
+        [meanOfPixels($0), meanOfPixels(multiply($0, $0))]
     }
+    return moments.dropFirst().reduce(moments[0], concatenate)
 }
 
 struct GridFamily: NetworkFamily {

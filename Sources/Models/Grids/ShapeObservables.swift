@@ -28,7 +28,7 @@ package struct ShapeObservables: ExampleObservables {
         }
     }
 
-    package func observe(_ example: [Float]) -> Observation {
+    package func observe(_ example: [Float], numbers: [Float] = []) -> Observation {
         guard !functions.isEmpty else { return Observation(example) { $0 } }
         let decoded = decoding?(example) ?? Observation(example) { $0 }
         var record = StructureFunctions.Record()

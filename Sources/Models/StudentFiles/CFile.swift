@@ -52,7 +52,9 @@ private struct CFile {
             case .constant64(let numbers) where count > 1:
                 places[index] = ("\(prefix)_doubles", constants64.count)
                 constants64 += numbers
-            case .picked(_, let places) where pickedPlaces[places] == nil:
+            case .picked(let source, let all):
+                let places = StudentGraph.Runs(all, of: source.count).places
+                guard pickedPlaces[places] == nil else { break }
                 pickedPlaces[places] = placeTable.count
                 placeTable += places
             default: break
@@ -92,10 +94,13 @@ private struct CFile {
             case .linear(let input, _, _):
                 store(input)
                 isStored[index] = true
-            case .product, .reduced, .repeated:
+            case .product, .reduced, .repeated, .convolution:
                 operation.operands.forEach(store)
                 isStored[index] = true
-            case .zeroBelow(_, let value), .picked(let value, _): store(value)
+            case .zeroBelow(_, let value): store(value)
+            case .picked(let value, let places):
+                store(value)
+                if StudentGraph.Runs(places, of: value.count).length > 1 { isStored[index] = true }
             case .joined: isStored[index] = true
             default: break
             }
@@ -155,6 +160,16 @@ private struct CFile {
 
                     """
             }
+        case .convolution(let image, let weight, let window): convolve(image, weight, window, into: name)
+        case .picked(let source, let places) where StudentGraph.Runs(places, of: source.count).length > 1:
+            let runs = StudentGraph.Runs(places, of: source.count)
+            code += """
+                    for (i = 0; i < \(runs.places.count); ++i) {
+                        const int first = \(runs.length) * \(prefix)_places[\(Self.sum("i", pickedPlaces[runs.places] ?? 0))];
+                        for (int j = 0; j < \(runs.length); ++j) \(name)[i * \(runs.length) + j] = \(text(source, "first + j"));
+                    }
+
+                """
         case .product(let a, let b, let rows, let inner, let columns):
             code += """
                     for (i = 0; i < \(value.count / columns); ++i) {
@@ -187,6 +202,29 @@ private struct CFile {
                 """
         default: set(name, first: 0, to: value)
         }
+    }
+
+    /// A linear layer for the pixels that the kernel covers at each place.
+    private mutating func convolve(
+        _ image: StudentGraph.Value, _ weight: Tensor, _ window: StudentGraph.Window, into name: String
+    ) {
+        let (outputs, channels, side) = (weight.shape[0], weight.shape[1], weight.shape[2])
+        let (inputs, columns) = (side * side * channels, window.result[1])
+        let byPixel = reorderAxes(Variable(weight), [1, 2, 0]).value.reshaped(Shape(outputs, inputs))
+        let bias = add(constants: [Float](repeating: 0, count: outputs))
+        code += """
+                for (i = 0; i < \(window.result[0] * columns); ++i) {
+                    float x[\(Self.padded(inputs))] = {0}, y[\(Self.padded(outputs))];
+                    for (int k = 0; k < \(side * side); ++k) {
+                        const int row = i / \(columns) + k / \(side) - \(window.padding[0]), column = i % \(columns) + k % \(side) - \(window.padding[1]);
+                        if (row < 0 || row >= \(window.image[0]) || column < 0 || column >= \(window.image[1])) continue;
+                        for (int j = 0; j < \(channels); ++j) x[k * \(channels) + j] = \(text(image, "(row * \(window.image[1]) + column) * \(channels) + j"));
+                    }
+                    \(prefix)_linear(\(weights.add(byPixel)), \(prefix)_constants + \(bias), x, \(inputs), y, \(outputs));
+                    for (int j = 0; j < \(outputs); ++j) \(name)[i * \(outputs) + j] = y[j];
+                }
+
+            """
     }
 
     /// Layers read eight numbers at a time and write sixteen.
@@ -277,7 +315,7 @@ private struct CFile {
         case .picked(let a, let places):
             return text(a, "\(prefix)_places[\(Self.sum(index, offset + (pickedPlaces[places] ?? 0)))]")
         case .entries(let table, let places): return text(table, "(int)\(operand(places))")
-        case .input, .linear, .joined, .product, .reduced, .repeated:
+        case .input, .linear, .convolution, .joined, .product, .reduced, .repeated:
             preconditionFailure("CFile: \(value) has no array")
         }
     }

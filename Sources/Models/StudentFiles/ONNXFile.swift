@@ -65,6 +65,15 @@ private struct ONNXFile {
                     add("Gemm", [shaped(name(input), [inputs]), weights] + bias, result + "rows", ["transB": 1])
                     shaped(result + "rows", [count], as: result)
                 }
+            case .convolution(let image, let weight, let window):
+                add(
+                    "Transpose", [shaped(name(image), window.image + [weight.shape[1]])], result + "planes",
+                    lists: ["perm": [0, 3, 1, 2]])
+                add(
+                    "Conv", [result + "planes", constant(weight.elements, weight.shape.list)], result + "mixed",
+                    lists: ["pads": window.padding + window.padding])
+                add("Transpose", [result + "mixed"], result + "pixels", lists: ["perm": [0, 2, 3, 1]])
+                shaped(result + "pixels", [count], as: result)
             case .product(let a, let b, let rows, let inner, let columns):
                 let pairs = count / rows / columns
                 let factors = [shaped(name(a), [pairs, rows, inner]), shaped(name(b), [pairs, inner, columns])]
@@ -75,7 +84,7 @@ private struct ONNXFile {
                 if reduction == .sum {
                     add("ReduceSum", [runs, constant(integers: [2])], result, ["keepdims": 0])
                 } else {
-                    add("ReduceMax", [runs], result, ["keepdims": 0], axes: [2])
+                    add("ReduceMax", [runs], result, ["keepdims": 0], lists: ["axes": [2]])
                 }
             case .repeated(let value, let each, let times):
                 let sizes = constant(integers: [1, times, 1, each])
@@ -88,8 +97,14 @@ private struct ONNXFile {
                 add("Slice", [name(value)] + [first, first + count, 1].map { constant(integers: [$0]) }, result)
             case .joined(let values): add("Concat", values.map(name), result, ["axis": 1])
             case .picked(let value, let places):
-                let places = constant(integers: places)
-                add("Gather", [name(value), places], result, ["axis": 1])
+                let runs = StudentGraph.Runs(places, of: value.count)
+                if runs.length == 1 {
+                    add("Gather", [name(value), constant(integers: places)], result, ["axis": 1])
+                } else {
+                    let rows = shaped(name(value), [value.count / runs.length, runs.length])
+                    add("Gather", [rows, constant(integers: runs.places)], result + "rows", ["axis": 1])
+                    shaped(result + "rows", [count], as: result)
+                }
             }
             names.append(result)
         }
@@ -138,7 +153,7 @@ private struct ONNXFile {
 
     private mutating func add(
         _ operation: String, _ inputs: [String], _ result: String, _ integers: KeyValuePairs<String, Int> = [:],
-        axes: [Int] = []
+        lists: KeyValuePairs<String, [Int]> = [:]
     ) {
         var node = Message()
         for input in inputs { node.add(1, input) }
@@ -151,10 +166,10 @@ private struct ONNXFile {
             attribute.add(20, 2)
             node.add(5, attribute)
         }
-        if !axes.isEmpty {
+        for (name, list) in lists {
             var attribute = Message()
-            attribute.add(1, "axes")
-            for axis in axes { attribute.add(8, axis) }
+            attribute.add(1, name)
+            for value in list { attribute.add(8, value) }
             attribute.add(20, 7)
             node.add(5, attribute)
         }

@@ -2,7 +2,7 @@ import DMDDiffusion
 package import DMDTensors
 
 extension StudentGraph {
-    /// Describes a student. Returns nil if its network is a U-Net.
+    /// Describes a student. Returns nil if its network is one of the published U-Nets or transformers.
     ///
     /// The inputs are `conditions`, in the units of the data, and `noise` with numbers of the standard normal
     /// distribution. Each further call of the student has one more, `noise1` and so on. For Geant4's example Par04, all
@@ -13,6 +13,7 @@ extension StudentGraph {
         _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
         isFloat64: Bool = false, for mesh: Par04Mesh? = nil
     ) {
+        guard network.backbone == .mlp || network.backbone.family.readsArrays else { return nil }
         self.init()
         let denoiser = Denoiser(network)
         let noiseCount = sigmas.count * transform.width
@@ -27,22 +28,33 @@ extension StudentGraph {
         let wide = given.count > 0 ? converted(given, toFloat64: true) : given
         let check = transform.checked(wide, &self)
         let conditions = check?.conditions ?? wide
-        let known = transform.encodedConditions(conditions, &self)
-        var examples: Value?
+        var known = transform.encodedConditions(conditions, &self)
+        var examples: Value?, drawn: Value?
         for (call, sigma) in sigmas.enumerated() {
-            let noise =
+            var noise =
                 input.map { part($0, call * transform.width..<(call + 1) * transform.width) }
                 ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.width)
+            if let quantiles = transform.layerQuantiles, let given = known {
+                let made = transform.networkPlaces.count
+                if call == 0 {
+                    let first = part(noise, made..<transform.width)
+                    let energy = converted(part(conditions, 0..<1), toFloat64: false)
+                    drawn = quantiles.drawn(chosen(self(.isFinite, first), first, constant(0)), energy: energy, &self)
+                    known = drawn.map { joined([given, quantiles.layerNumbers($0, energy: energy, &self)]) }
+                }
+                noise = part(noise, 0..<made)
+            }
             let scaled = self(.multiply, noise, call == 0 ? denoiser.preconditioning.start(sigma) : sigma)
             let x = examples.map { self(.add, $0, scaled) } ?? scaled
-            guard let denoised = denoised(x, sigma, known, denoiser, weights) else { return nil }
+            guard let denoised = denoised(x, sigma, known, network, weights) else { return nil }
             examples = denoised
         }
-        guard let examples else { return nil }
+        guard let made = examples else { return nil }
+        let all = drawn.map { joined([self(.multiply, $0, Float(network.sigmaData)), made]) } ?? made
         // The transform looks numbers up in tables, which a NaN must not reach.
-        let areFinite = self(.isFinite, examples)
+        let areFinite = self(.isFinite, all)
         var values = transform.decoded(
-            chosen(areFinite, examples, constant(0)), conditions, sigmaData: Float(network.sigmaData), &self)
+            chosen(areFinite, all, constant(0)), conditions, sigmaData: Float(network.sigmaData), &self)
         if let mesh {
             let energy = converted(conditions, toFloat64: values.isFloat64)
             values = converted(picked(self(.divide, values, energy), mesh.places), toFloat64: false)
@@ -63,16 +75,18 @@ extension StudentGraph {
 
     /// D(x; s) = c_skip x + c_out F(c_in x; c_noise), see ``Preconditioning``.
     private mutating func denoised(
-        _ x: Value, _ sigma: Float, _ conditions: Value?, _ denoiser: Denoiser, _ weights: NetworkWeights
+        _ x: Value, _ sigma: Float, _ conditions: Value?, _ network: NetworkConfiguration, _ weights: NetworkWeights
     ) -> Value? {
+        let (denoiser, areClasses) = (Denoiser(network), network.labelCount > 0)
         let preconditioning = denoiser.preconditioning
         let input = self(.multiply, x, constant(preconditioning.input(sigma)))
         let noiseLevel = preconditioning.conditioning(sigma)
         // The files of an `mlp` keep the bytes that released versions wrote.
-        let mlp = denoiser.backbone as? TimeConditionedMLP
+        let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
         guard
             let output = mlp?.output(input, noiseLevel: noiseLevel, conditions: conditions, weights, &self)
-                ?? traced(denoiser.backbone, input, noiseLevel: noiseLevel, conditions: conditions, weights)
+                ?? traced(
+                    denoiser, input, noiseLevel: noiseLevel, conditions: conditions, areClasses: areClasses, weights)
         else { return nil }
         return self(
             .add, self(.multiply, x, constant(preconditioning.skip(sigma))),

@@ -5,21 +5,24 @@ import DMDTensors
 
 extension StudentGraph {
     /// A network's output for one example, translated from the program that its kernels write for devices. Nil if that has
-    /// operations which a graph lacks, such as convolutions.
+    /// operations which a graph lacks, such as convolutions with a stride.
     ///
-    /// `conditions` are the example's numbers; nil if the network knows none.
+    /// `conditions` are the example's numbers, or with `areClasses` its one-hot vector; nil if the network knows none.
     mutating func traced(
-        _ network: any Backbone, _ x: Value, noiseLevel: Float, conditions: Value?, _ weights: NetworkWeights
+        _ denoiser: Denoiser, _ x: Value, noiseLevel: Float, conditions: Value?, areClasses: Bool,
+        _ weights: NetworkWeights
     ) -> Value? {
         // The host puts the conditions into arrays of its own. Marks show where they have gone.
         let marks = (0..<(conditions?.count ?? 0)).map { Float(bitPattern: Translation.firstMark + UInt32($0)) }
+        var condition = Condition(labels: [nil], numbers: [areClasses ? [] : marks])
+        if areClasses { condition.labelVectors = marks }
         let (memory, copy) = (TracedMemory(), weights.copied(precision: .float32))
         var result: TracedMemory.Value?
         DryRun.trace(into: memory) {
-            let input = Tensor(uninitialized: Shape(1, 1, 1, x.count))
+            let input = Tensor(uninitialized: denoiser.shape(1))
             _ = memory.argument(input.pointer, input.shape.list)
-            let output = network(
-                Variable(input), conditioning: [noiseLevel], condition: Condition(labels: [nil], numbers: [marks]),
+            let output = denoiser.backbone(
+                Variable(input), conditioning: [noiseLevel], condition: condition,
                 .frozen(copy))
             withExtendedLifetime(output) { result = memory.read(output.value.pointer, [x.count]) }
             // Packed weights belong to the dry run.
@@ -109,7 +112,13 @@ private struct Translation {
         case .broadcast(let axes):
             let own = zip(axes, first.shape).filter { $1 > 1 }.map(\.0)
             let (low, high) = (own.first ?? 0, own.last.map { $0 + 1 } ?? 0)
-            guard shape[low..<high].reduce(1, *) == first.type.count else { return nil }
+            guard shape[low..<high].reduce(1, *) == first.type.count else {
+                let steps = Self.steps(first.shape)
+                let own = shape.indices.map { axis in
+                    axes.firstIndex(of: axis).map { first.shape[$0] > 1 ? steps[$0] : 0 } ?? 0
+                }
+                return picked(value(first), Self.places(shape, steps: own))
+            }
             return graph.repeated(value(first), each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
         case .transpose(let order): return transposed(first, order)
         case .slice(let start, let strides):
@@ -133,6 +142,11 @@ private struct Translation {
             return graph.reduced(
                 reduction == .add ? .sum : .maximum, rows, length: first.type.count / step.result.type.count)
         case .product(let contracting, let batching): return product(first, operands[1], contracting, batching)
+        case .convolution(let padding):
+            guard let weights = numbers(operands[1]) else { return nil }
+            return graph.convolution(
+                value(first), weight: Tensor(weights, Shape(operands[1].shape)),
+                .init(image: Array(first.shape[1...2]), result: Array(shape[1...2]), padding: padding))
         }
     }
 

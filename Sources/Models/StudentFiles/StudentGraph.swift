@@ -1,6 +1,6 @@
 import DMDTensors
 
-/// What a student of arrays computes for an example, step by step, from the conditions to the units of the data.
+/// What a student computes for an example, step by step, from the conditions to the units of the data.
 ///
 /// Other programs get it as an ONNX model or as C. Both are written from this one description, so a new transform works
 /// in both.
@@ -29,6 +29,8 @@ package struct StudentGraph {
         case zeroBelow(Float, Value)
         /// A linear layer, for each run of `inputs` numbers. Shapes: weight `[outputs, inputs]`, bias `[outputs]`.
         case linear(Value, weight: Tensor, bias: Tensor?)
+        /// A convolution of an image `[height, width, inputs]`. Shape: weight `[outputs, inputs, side, side]`.
+        case convolution(Value, weight: Tensor, Window)
         /// Products of several pairs of matrices, `[rows, inner]` and `[inner, columns]`.
         case product(Value, Value, rows: Int, inner: Int, columns: Int)
         /// A number for each run of `length`.
@@ -47,11 +49,39 @@ package struct StudentGraph {
             switch self {
             case .input, .constant, .constant64: []
             case .function(_, let a), .zeroBelow(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _),
-                .reduced(_, let a, _), .repeated(let a, _, _), .converted(let a):
+                .reduced(_, let a, _), .repeated(let a, _, _), .converted(let a), .convolution(let a, _, _):
                 [a]
             case .arithmetic(_, let a, let b), .product(let a, let b, _, _, _), .entries(let a, let b): [a, b]
             case .chosen(let mask, let a, let b): [mask, a, b]
             case .joined(let parts): parts
+            }
+        }
+    }
+
+    /// Where a convolution moves its kernel. Each list has the rows, then the columns.
+    struct Window {
+        let image: [Int], result: [Int]
+        /// The zeros on each side.
+        let padding: [Int]
+    }
+
+    /// The places of a ``Operation/picked(_:places:)`` as those of runs of neighbours, such as the channels of a pixel. They are
+    /// fewer, and copied faster.
+    struct Runs {
+        /// 1 unless they are long.
+        let length: Int
+        /// In units of the length.
+        let places: [Int]
+
+        init(_ places: [Int], of count: Int) {
+            func divisor(_ a: Int, _ b: Int) -> Int { b == 0 ? a : divisor(b, a % b) }
+            var length = divisor(count, places.count)
+            for (index, place) in places.enumerated() where index == 0 || place != places[index - 1] + 1 {
+                length = divisor(divisor(length, index), place)
+            }
+            self.length = length < 8 ? 1 : length
+            self.places = stride(from: 0, to: places.count, by: self.length).map { [own = self.length] in
+                places[$0] / own
             }
         }
     }
@@ -137,6 +167,10 @@ package struct StudentGraph {
 
     mutating func linear(_ input: Value, weight: Tensor, bias: Tensor?) -> Value {
         add(.linear(input, weight: weight, bias: bias), count: input.count / weight.shape[1] * weight.shape[0])
+    }
+
+    mutating func convolution(_ image: Value, weight: Tensor, _ window: Window) -> Value {
+        add(.convolution(image, weight: weight, window), count: window.result.reduce(weight.shape[0], *))
     }
 
     mutating func product(_ a: Value, _ b: Value, rows: Int, inner: Int, columns: Int) -> Value {

@@ -71,7 +71,8 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
             "U-Net (grid, adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
-                + "or the architecture of the folder in teacher.weights (stableDiffusion, unet2d, transformer2d)"),
+                + "convolutions for showers in equal round layers (rings), or the architecture of the folder in teacher.weights (stableDiffusion, unet2d, transformer2d)"
+        ),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
             "true = class-conditional; false = unconditional"),
@@ -98,6 +99,10 @@ extension RunConfiguration {
             "network.patch", \.network.patch, .positiveElements,
             "patch size of a dit or grid: height and width for images, a size for each axis of arrays; [] = at most 64 patches",
             binding: .stage(.teacher), before: "[]"),
+        ConfigurationKey(
+            "network.knowsAngles", \.network.knowsAngles, .any,
+            "true = rings has weights for each angle, for showers without rotational symmetry",
+            binding: .stage(.teacher), before: "false"),
         ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
             "resolutions with self-attention", binding: .stage(.teacher)),

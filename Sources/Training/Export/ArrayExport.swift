@@ -8,7 +8,7 @@ extension ArrayKind {
     /// The cells of the data, if Geant4's example Par04 can have the same ones: equal layers of equal cells. Nil if not, or
     /// if the networks know more about a shower than its energy. The data do not say how deep a layer is.
     package func par04Mesh(depthMillimetres: Double?) throws -> Par04Mesh? {
-        guard configuration.network.numberCount == 1, let layers = try configuration.data.openCalorimeter()?.layers,
+        guard givenNumberCount == 1, let layers = try configuration.data.openCalorimeter()?.layers,
             let first = layers.first
         else { return nil }
         let widths = zip(first.radii.dropFirst(), first.radii).map { $0 - $1 }
@@ -54,9 +54,11 @@ extension ArrayKind {
             isPlausible ? nil : "\(fact); Par04 reads both as MeV, so check their unit"
         )
     }
+}
 
+extension RunConfiguration {
     /// Where a student comes from, for people.
     package func origin(of export: WeightsExport) -> String {
-        "Run \(configuration.run.name), step \(export.origin["step", default: ""]), \(export.values.name) weights, dmd2 \(Version.current)."
+        "Run \(run.name), step \(export.origin["step", default: ""]), \(export.values.name) weights, dmd2 \(Version.current)."
     }
 }

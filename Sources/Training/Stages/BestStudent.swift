@@ -45,8 +45,11 @@ final class BestStudent {
         guard isLast || updates > seenUpdates && updates.isMultiple(of: interval) else { return nil }
         let student = try steps.whole(stage.average, of: 0)
         let values = try ranks.drawnRows(
-            condition, width: observables.count, observables.values, report: { _, _ in report() }
-        ) { stage.sampler.sample(student, condition: $0, noise: $1) }
+            condition, width: observables.count, \.elements, report: { _, _ in report() }
+        ) {
+            let values = observables.values(of: stage.sampler.sample(student, condition: $0, noise: $1), $0)
+            return Tensor(values, Shape($0.count, observables.count))
+        }
         let rows = observables.withDecorrelated(observables.rows(values: values, condition))
         let size = condition.count / Self.groups
         let distances = (0..<Self.groups).map {

@@ -235,11 +235,8 @@ package final class DistillationStage: TrainingStage {
             configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: classes, seed: seed,
             step: index, firstSample: microbatch * microbatchSize, realImages: real, realCondition: condition,
             updatesStudent: kind == .criticAndStudent)
-        draws.observables = observables.flatMap {
-            !configuration.usesObservables
-                ? nil
-                : ObservableDraws(
-                    $0, count: microbatchSize, seed: seed, step: index, firstSample: microbatch * microbatchSize)
+        if let observables {
+            draws.add(observables, configuration, seed: seed, step: index, firstSample: microbatch * microbatchSize)
         }
         return draws
     }

@@ -16,8 +16,8 @@ struct CheckpointExportCommand: ParsableCommand {
         discussion: """
             It takes the newest good checkpoint, or the one that --step names.
 
-            A student of arrays becomes a C file if --output ends in .c, and an ONNX model if it ends in .onnx. Its network \
-            must be an mlp or a dit.
+            A student becomes a C file if --output ends in .c, and an ONNX model if it ends in .onnx. Its network \
+            must be an mlp, dit, grid or rings, without captions and autoencoder.
 
             A student of Stable Diffusion becomes a folder that diffusers reads:
 
@@ -84,7 +84,7 @@ struct CheckpointExportCommand: ParsableCommand {
         if !(isOfModel && role == .student), ending != "safetensors", ending.first?.isLetter == true {
             throw CommandFailure(
                 .usage,
-                "--output \(output): .\(ending) is no known format; use .safetensors, or .c or .onnx for a student of arrays"
+                "--output \(output): .\(ending) is no known format; use .safetensors, or .c or .onnx for a student"
             )
         }
         let (fingerprint, tensors) =
@@ -96,21 +96,24 @@ struct CheckpointExportCommand: ParsableCommand {
         print(json ? try BenchmarkFormat.line(line) : line.text)
     }
 
-    /// Writes a student of arrays as an ONNX model or a C file.
+    /// Writes a student as an ONNX model or a C file.
     private func writeProgram(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
-        let (student, kind) = try studentOfArrays(export, configuration)
+        let (student, kind) = (try student(export, configuration), configuration.kind as? ArrayKind)
         let isC = output.hasSuffix(".c")
         if example != nil, student.needsDouble {
             throw CommandFailure(
                 .usage, "--example is a file of float32, which cannot hold this student's numbers; leave it out")
         }
+        if example != nil, kind == nil {
+            throw CommandFailure(.usage, "--example goes with C files and ONNX models of arrays only; leave it out")
+        }
         if isC {
             try checkIsNoProgram(output)
-            try student.writeC(to: output, about: [kind.origin(of: export)])
+            try student.writeC(to: output, about: [configuration.origin(of: export)])
         } else {
-            try student.writeONNX(to: output, about: [kind.origin(of: export)])
+            try student.writeONNX(to: output, about: [configuration.origin(of: export)])
         }
-        if let example {
+        if let example, let kind {
             let conditions = try kind.someConditions(count: 100)
             try ArrayExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
         }
@@ -119,7 +122,7 @@ struct CheckpointExportCommand: ParsableCommand {
             StandardError.write("dmd2: \(ranges); for other conditions the student returns the status 1 or 2\n")
         }
         if student.needsDouble {
-            let needs = try kind.transform()?.needsFloat64
+            let needs = try kind?.transform()?.needsFloat64
             let wide = [needs?.conditions == true ? "conditions" : nil, needs?.values == true ? "examples" : nil]
                 .compactMap(\.self)
             let cure =
@@ -150,15 +153,16 @@ struct CheckpointExportCommand: ParsableCommand {
         guard output.hasSuffix(".onnx"), example == nil else {
             throw CommandFailure(.usage, "--for par04 writes an ONNX model; use --output NAME.onnx, without --example")
         }
-        let (student, kind) = try studentOfArrays(export, configuration)
-        guard let mesh = try kind.par04Mesh(depthMillimetres: layerDepth) else {
+        let student = try student(export, configuration)
+        guard let kind = configuration.kind as? ArrayKind, let mesh = try kind.par04Mesh(depthMillimetres: layerDepth)
+        else {
             throw CommandFailure(
                 .usage,
                 "--for par04: the example has one condition, the energy, and equal layers of equal cells from radius 0, as "
                     + "in the configuration electrons; for other data, leave --for out")
         }
         let (energy, doubt) = try kind.checkForPar04(mesh)
-        try student.writeONNX(to: output, about: [kind.origin(of: export)], for: mesh)
+        try student.writeONNX(to: output, about: [configuration.origin(of: export)], for: mesh)
         print("# \(output): student for Geant4's example Par04, \(export.values.name) weights")
         if let ranges = ranges(export).map({ "\($0), as MeV; Par04 does not keep to this range by itself" }) {
             print("# \(ranges)")
@@ -166,23 +170,23 @@ struct CheckpointExportCommand: ParsableCommand {
         }
         print(
             mesh.macro(
-                model: output, noiseCount: student.sigmas.count * student.network.imageChannels,
+                model: output, noiseCount: student.sigmas.count * student.noiseCount,
                 megaelectronvolts: energy))
     }
 
-    private func studentOfArrays(
+    private func student(
         _ export: WeightsExport, _ configuration: RunConfiguration
-    ) throws -> (Student, ArrayKind) {
-        guard role == .student, let kind = configuration.kind as? ArrayKind else {
+    ) throws -> Student {
+        guard role == .student, configuration.teacher.model == nil else {
             throw CommandFailure(
                 .usage,
-                "--output \(output): only students of arrays become ONNX models or C files; use .safetensors for this network"
+                "--output \(output): only students of our own networks become ONNX models or C files; use .safetensors for this network"
             )
         }
         guard !half, !json else {
             throw CommandFailure(.usage, "--output \(output): ONNX models and C files do not go with --half and --json")
         }
-        return (try Student(export.description, export.network(Denoiser(configuration.network).layout)), kind)
+        return try Student(export.description, export.network(Denoiser(configuration.network).layout))
     }
 
     /// Writes a student of a published model: a folder, a file of adapters, or the weights of its denoiser.

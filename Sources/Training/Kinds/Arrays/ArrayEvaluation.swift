@@ -37,10 +37,14 @@ extension ArrayKind {
         }
         let (heldOut, learnt) = (try real(split.heldOut), try real(split.training))
         let conditions = heldOut.map(\.conditions)
-        let drawn = try stage.draw(transform.condition(conditions), width: transform.width)
+        let drawn = try stage.draw(
+            transform.condition(conditions, seed: seed, sigmaData: sigmaData), width: prepared.channels)
         func decoded(_ numbers: [Float]) throws -> [ArrayData.Row] {
-            zip(try transform.examples(numbers, conditions: conditions[...], sigmaData: sigmaData), conditions)
-                .map { (transform.inDetectorOrder($0), $1) }
+            zip(
+                try transform.examples(numbers, conditions: conditions[...], seed: seed, sigmaData: sigmaData),
+                conditions
+            )
+            .map { (transform.inDetectorOrder($0), $1) }
         }
         let made = (teacher: try decoded(drawn.teacher), student: try decoded(drawn.student))
 
@@ -102,8 +106,13 @@ extension ArrayKind {
                 certificate: realExamples?.certificate(
                     of: examples, further: combinations?.differences(of: whole(rows)) ?? []))
         }
-        func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ChallengeFigures? {
-            count < ShowerComparison.fewestShowers ? nil : try showers().flatMap { try comparison?.figures(of: $0) }
+        struct ShowerFigures: Codable {
+            let challenge: ChallengeFigures, strict: StrictFigures
+        }
+        func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ShowerFigures? {
+            guard count >= ShowerComparison.fewestShowers, let comparison, let showers = showers() else { return nil }
+            return ShowerFigures(
+                challenge: try comparison.figures(of: showers), strict: comparison.strictFigures(of: showers))
         }
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
@@ -136,7 +145,10 @@ extension ArrayKind {
         let copies = try tests.copies.get()
         (result.teacher.copies, result.student.copies) = (copies[0], copies[1])
         let found = try challenge.compactMap { name, test in try test.get().map { (name, $0) } }
-        if !found.isEmpty { result.challenge = Dictionary(uniqueKeysWithValues: found) }
+        if !found.isEmpty {
+            let figures = Dictionary(uniqueKeysWithValues: found)
+            (result.challenge, result.strictJudges) = (figures.mapValues(\.challenge), figures.mapValues(\.strict))
+        }
         guard stage.isLead else { return }
 
         if let comparison, let teacherShowers, let studentShowers {
@@ -185,7 +197,7 @@ extension ArrayKind {
     {
         let (width, count) = (prepared.channels, min(count, 1000))
         func examples(_ indices: [Int]) throws -> Tensor {
-            Tensor(try prepared.rows(indices, places: 0..<width), Shape(indices.count, width))
+            Tensor(try prepared.rows(indices, places: prepared.transform.networkPlaces), Shape(indices.count, width))
         }
         let searched =
             try sets.map { Tensor(Array($0.prefix(count * width)), Shape(count, width)) }
@@ -209,7 +221,7 @@ extension ArrayKind {
 
     /// The fewest held-out examples for the Fréchet distance, and for a classifier that judges.
     private func needs(_ observables: ArrayObservables) -> (distance: Int, classifier: Int) {
-        let featureCount = observables.names.count + configuration.network.numberCount
+        let featureCount = observables.names.count + givenNumberCount
         return (FrechetDistance.minimumSamples(featureCount: featureCount), TwoSampleClassifier.fewestExamples)
     }
 

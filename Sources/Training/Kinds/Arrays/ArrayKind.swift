@@ -95,6 +95,10 @@ package struct ArrayKind: DataKind {
             setNetwork(
                 of: &configuration, sizes: grid ?? sizes,
                 numberCount: ArrayTransform.numberCount(of: arrays.conditionFields))
+            if let grid, configuration.network.backbone == .rings, data.transform == .quantiles {
+                configuration.network.imageChannels = grid.reduce(1, *)
+                configuration.network.numberCount += LayerNumbers.count(in: grid)
+            }
         } catch {
             throw .unusableFile(key: key, reason: "\(error)", status: error.exitStatus)
         }
@@ -154,9 +158,21 @@ package struct ArrayKind: DataKind {
     package let isPrepared = true
 
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
-        ShapeObservables(
-            configuration.network, decoding: (examples as? PreparedArrays)?.transform.decoding(sigmaData: sigmaData),
-            sample: sample)
+        observables((examples as? PreparedArrays)?.transform, sample: sample)
+    }
+
+    /// Benchmarks have no transform.
+    func observables(_ transform: ArrayTransform?, sample: [[Float]] = []) -> any ExampleObservables {
+        let network = configuration.network
+        return network.backbone == .rings
+            ? LayerObservables(grid: network.arraySizes, transform?.layerQuantiles, sigmaData: sigmaData)
+            : ShapeObservables(network, decoding: transform?.decoding(sigmaData: sigmaData), sample: sample)
+    }
+
+    /// The numbers that the networks read of `data.conditions`.
+    var givenNumberCount: Int {
+        let network = configuration.network
+        return network.numberCount - (network.backbone == .rings ? LayerNumbers.count(in: network.arraySizes) : 0)
     }
 
     package func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)? {
@@ -187,7 +203,7 @@ extension DataConfiguration {
     }
 
     /// The detector that the values come from, or nil for other data.
-    func openCalorimeter() throws(DatasetError) -> Calorimeter? {
+    package func openCalorimeter() throws(DatasetError) -> Calorimeter? {
         if calorimeter.isEmpty { return nil }
         if let known = Calorimeter.builtIn[calorimeter] { return known }
         return try Calorimeter(path: calorimeter)

@@ -55,9 +55,30 @@ extension ArrayKind {
         let indices = Array(Self.slices(of: arrays, mostNumbers: count * arrays.valueFields.width))
         let transform = try newTransform(for: arrays).0
         let rows = zip(indices, try arrays.rows(indices)).map {
-            transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)
+            Array(
+                transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)[
+                    transform.networkPlaces])
         }
-        return (rows, ShapeObservables(configuration.network, decoding: transform.decoding(sigmaData: sigmaData)))
+        return (rows, observables(transform))
+    }
+
+    /// That of the showers for a network of type `rings`; nil for others.
+    package func symmetry(of examples: any ExampleSource) throws -> ShowerSymmetry? {
+        guard configuration.network.backbone == .rings, let arrays = (examples as? ArrayExamples)?.arrays,
+            let calorimeter = try configuration.data.openCalorimeter()
+        else { return nil }
+        let places = try? Self.detector(calorimeter, of: arrays).places(inExamplesOf: arrays.sizes)
+        return ShowerSymmetry(
+            of: try arrays.rows(sampleIndices(of: arrays, isEarlier: false)).map { row in
+                places?.map { row.values[$0] } ?? row.values
+            },
+            grid: configuration.network.arraySizes)
+    }
+
+    private static func detector(_ calorimeter: Calorimeter, of arrays: ArrayData) -> ArrayTransform.Detector {
+        ArrayTransform.Detector(
+            parts: calorimeter.layers.map(\.cellCount), rings: calorimeter.layers.map { $0.radii.count - 1 },
+            grid: calorimeter.grid, isReversed: arrays.isOfPar04)
     }
 
     /// Neighbouring examples as the networks learn them. A transform that this version has learnt from them must give them back.
@@ -128,15 +149,12 @@ extension ArrayKind {
             if !isEarlier, let given = try teachersTransform(for: arrays, fields) {
                 return (given, noteOnTeacher(given, sample, indices, arrays))
             }
-            let detector = calorimeter.map {
-                ArrayTransform.Detector(
-                    parts: $0.layers.map(\.cellCount), rings: $0.layers.map { $0.radii.count - 1 }, grid: $0.grid,
-                    isReversed: arrays.isOfPar04)
-            }
+            let detector = calorimeter.map { Self.detector($0, of: arrays) }
             do {
                 let learnt = try ArrayTransform(
                     kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
-                    whitening: configuration.data.whitening, isEarlier: isEarlier
+                    whitening: configuration.data.whitening, drawsLayers: configuration.network.backbone == .rings,
+                    isEarlier: isEarlier
                 ) { needsValues, visit in
                     try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { visit($1) }
                 }
@@ -250,6 +268,13 @@ extension ArrayKind {
             }
             notes.append("\(fact); their axes are turned into that order, and those of samples back")
         }
+        let network = configuration.network
+        if network.backbone == .rings, !network.knowsAngles,
+            !ShowerSymmetry(of: sample.map { transform.inDetectorOrder($0.values) }, grid: network.arraySizes).turns
+        {
+            notes.append(
+                "the showers prefer some angles, but those of the network will not; set network.knowsAngles to true")
+        }
         let share = Self.visibleShare(of: sample)
         if !Self.plausibleShares.contains(share) {
             notes.append(
@@ -318,7 +343,7 @@ extension ArrayKind {
     func savedTransform() throws(CheckpointError) -> ArrayTransform {
         guard let json = FileManager.default.contents(atPath: transformFile) else { throw noPreparedArrays }
         guard let transform = try? JSONDecoder().decode(ArrayTransform.self, from: json),
-            transform.fits(width: transform.width, numberCount: transform.numberCount)
+            transform.isIntact
         else { throw .damaged(path: transformFile, reason: "it is not the JSON that the stage prepare wrote") }
         return transform
     }

@@ -36,6 +36,8 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     package let seed: UInt64
     /// The CaloChallenge's figures of `teacher`, `student` and `other_data`; only for enough showers of a calorimeter.
     package var challenge: [String: ChallengeFigures]?
+    /// Stricter figures of the same.
+    package var strictJudges: [String: StrictFigures]?
     /// Says which figures need more examples; empty if none do.
     private var note = ""
 
@@ -53,6 +55,7 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
         case frechetDistanceOfData = "frechet_distance_of_data"
         case studentAgainstTeacher = "student_against_teacher"
         case challenge = "calochallenge"
+        case strictJudges = "strict_judges"
     }
 }
 
@@ -80,6 +83,12 @@ extension ArrayResult {
                 row("teacher", teacher),
                 row("student", student),
             ], findings: student.certificate?.findings(on: "example") ?? [], note: note)
+        if let strictJudges {
+            summary.remarks += StrictFigures.lines(
+                [("student", "student"), ("teacher", "teacher"), ("other data", "other_data")].compactMap { name, key in
+                    strictJudges[key].map { (name, $0) }
+                })
+        }
         if let copies = student.copies { summary.remarks.append(copies.finding(on: "student")) }
         if let copies = teacher.copies, copies.areFound { summary.remarks.append(copies.finding(on: "teacher")) }
         return summary

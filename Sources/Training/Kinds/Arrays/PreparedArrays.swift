@@ -19,7 +19,7 @@ struct PreparedArrays: ExampleSource {
         (self.files, self.transform, self.sigmaData, self.members) = (files, transform, sigmaData, members)
     }
 
-    var channels: Int { transform.width }
+    var channels: Int { transform.networkPlaces.count }
     /// The sizes of an example in the data.
     var sizes: [Int] { transform.sizes }
     var count: Int { members?.count ?? files.count }
@@ -31,7 +31,7 @@ struct PreparedArrays: ExampleSource {
     /// The floats for one condition. The files hold only float32, so a float64 is cut into three whole numbers of 22 bits.
     /// Versions without ``ArrayTransform/conditionColumns`` have rounded it to one.
     private var pieceCount: Int { transform.conditionColumns == nil ? 1 : 3 }
-    var rowWidth: Int { channels + pieceCount * transform.conditionCount }
+    var rowWidth: Int { transform.width + pieceCount * transform.conditionCount }
 
     /// The row for an example's encoded numbers.
     func row(_ numbers: [Float], conditions: [Double]) -> [Float] {
@@ -58,28 +58,33 @@ struct PreparedArrays: ExampleSource {
 
     /// Returns the conditions of some examples, in the units of the data.
     func conditions(_ indices: [Int]) throws(DatasetError) -> [[Double]] {
-        let size = rowWidth - channels
-        let pieces = size == 0 ? [] : try rows(indices, places: channels..<rowWidth)
+        let size = rowWidth - transform.width
+        let pieces = size == 0 ? [] : try rows(indices, places: transform.width..<rowWidth)
         return indices.indices.map { conditions(ofPieces: pieces[$0 * size..<($0 + 1) * size]) }
     }
 
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
-        let size = rowWidth
+        let (size, made) = (rowWidth, transform.networkPlaces)
         let rows = try rows(indices, places: 0..<size)
         let starts = stride(from: 0, to: rows.count, by: size)
+        var pixels: [Float] = []
+        pixels.reserveCapacity(indices.count * channels)
+        for start in starts { pixels += rows[start + made.lowerBound..<start + made.upperBound] }
         return LabelledImages(
-            pixels: starts.flatMap { rows[$0..<$0 + channels] }, labels: indices.map { _ in 0 },
+            pixels: pixels, labels: indices.map { _ in 0 },
             numbers: starts.map {
-                transform.encoded(conditions: conditions(ofPieces: rows[$0 + channels..<$0 + size]))
+                transform.known(
+                    conditions: conditions(ofPieces: rows[$0 + made.upperBound..<$0 + size]),
+                    drawn: rows[$0..<$0 + made.lowerBound], sigmaData: sigmaData)
             },
             height: 1, width: 1, channels: channels, classCount: 1)
     }
 
     /// Some examples as the transform gives them back.
     func decoded(_ indices: [Int]) throws(DatasetError) -> [ArrayData.Row] {
-        let numbers = try rows(indices, places: 0..<channels)
+        let (width, numbers) = (transform.width, try rows(indices, places: 0..<transform.width))
         return try conditions(indices).enumerated().map { index, conditions in
-            let row = Array(numbers[index * channels..<(index + 1) * channels])
+            let row = Array(numbers[index * width..<(index + 1) * width])
             return (transform.decoded(row, conditions: conditions, sigmaData: sigmaData), conditions)
         }
     }

@@ -28,9 +28,12 @@ package struct SampledArrays {
         let conditions =
             try given.map { [[Double]](repeating: $0, count: count) } ?? kind.someConditions(count: count, seed: seed)
         var examples: [Double] = []
-        try sampler.forEachBatch(of: transform.condition(conditions), seed: seed) { range, rows in
-            examples += try transform.examples(rows.elements, conditions: conditions[range], sigmaData: kind.sigmaData)
-                .joined()
+        try sampler.forEachBatch(of: transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData), seed: seed)
+        { range, rows in
+            examples += try transform.examples(
+                rows.elements, conditions: conditions[range], seed: seed, sigmaData: kind.sigmaData
+            )
+            .joined()
             report(range.upperBound)
         }
         (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt))
@@ -88,7 +91,7 @@ package struct ArrayExample {
         func matrix(_ rows: [[Float]]) -> Tensor { Tensor(Array(rows.joined()), Shape(rows.count, rows[0].count)) }
         let noise = student.sigmas.indices.map { call in
             let noise = RandomStream(seed: seed, purpose: .evaluationNoise, draw: call)
-                .normal(Shape(conditions.count, student.network.imageChannels), step: 0, firstSample: 0)
+                .normal(Shape(conditions.count, student.noiseCount), step: 0, firstSample: 0)
             return (call == 0 ? "noise" : "noise\(call)", noise)
         }
         tensors = [("conditions", matrix(conditions))] + noise + [("examples", matrix(examples))]

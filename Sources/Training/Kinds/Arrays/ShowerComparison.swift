@@ -27,7 +27,36 @@ package struct ChallengeFigures: Codable, Sendable, Equatable {
     }
 }
 
-/// Compares showers with held-out ones, as the CaloChallenge does.
+/// The AUCs of classifiers that read standardised numbers, and so find more than the challenge's: `strict_judges` in
+/// `evaluation.json`.
+package struct StrictFigures: Codable, Sendable, Equatable {
+    /// The showers of one energy, or of a fifth of the energies if the data have many.
+    package struct Energy: Codable, Sendable, Equatable {
+        package let lowest: Double, highest: Double
+        package let features: Double
+    }
+
+    /// Of the challenge's features, and of ``ShowerObservables/neighbours(cells:)``.
+    package let features: Double, neighbours: Double
+    package let energies: [Energy]
+
+    /// A line for each judge, with the AUC of each of these named sets.
+    static func lines(_ sets: [(name: String, figures: StrictFigures)]) -> [String] {
+        func line(_ judge: String, _ auc: (StrictFigures) -> Double?) -> String {
+            let found = sets.compactMap { name, figures in auc(figures).map { "\(name) \(NumberText.share($0))" } }
+            return "AUC on \(judge): \(found.joined(separator: ", "))."
+        }
+        return [line("standardised features", \.features), line("neighbouring cells", \.neighbours)]
+            + (sets.first?.figures.energies ?? []).map { energy in
+                let range = Set([energy.lowest, energy.highest]).sorted().map { NumberText.figure($0) }
+                return line("standardised features at \(range.joined(separator: " to ")) MeV") { figures in
+                    figures.energies.first { $0.lowest == energy.lowest }?.features
+                }
+            }
+    }
+}
+
+/// Compares showers with held-out ones, as the CaloChallenge does, and more strictly.
 struct ShowerComparison {
     /// With fewer showers, the classifiers do not learn in the challenge's number of epochs.
     static let fewestShowers = 1000
@@ -36,12 +65,14 @@ struct ShowerComparison {
     struct Showers {
         /// What the classifiers read: log10 of the particle's energy, then the cells divided by it, or the features.
         fileprivate let cells: [[Float]], features: [[Float]]
+        fileprivate let neighbours: [[Float]], energies: [Float]
         fileprivate let histograms: [Histogram]
     }
 
     /// One of the challenge's histograms.
     private struct Quantity {
         let title: String
+        var unit: String?
         /// The layer's place; nil for the whole shower.
         let layer: Int?
         let edges: [Double]
@@ -54,7 +85,7 @@ struct ShowerComparison {
     private let calorimeter: Calorimeter
     private let quantities: [Quantity]
     private let seed: UInt64
-    private var data = Showers(cells: [], features: [], histograms: [])
+    private var data = Showers(cells: [], features: [], neighbours: [], energies: [], histograms: [])
 
     init(_ calorimeter: Calorimeter, data rows: [ArrayData.Row], seed: UInt64) {
         (observables, self.calorimeter, self.seed) = (ShowerObservables(calorimeter), calorimeter, seed)
@@ -69,7 +100,8 @@ struct ShowerComparison {
                     $0.reduce(0) { $0 + $1.energy } / Double($1)
                 },
                 Quantity(
-                    title: "energy of a cell", layer: nil, edges: Self.logarithmicEdges(least, most, count: 50),
+                    title: "energy of a cell", unit: "MeV", layer: nil,
+                    edges: Self.logarithmicEdges(least, most, count: 50),
                     isLogarithmic: true, value: nil),
             ]
             + calorimeter.layers.enumerated().flatMap { place, layer in
@@ -92,12 +124,15 @@ struct ShowerComparison {
         let radius = layer.radii.last ?? 0
         let (centre, width, radialCentre, radialWidth): (Double, Double, Double, Double) =
             radius <= 50 ? (30, 30, 42, 20) : radius < 2000 ? (100, 100, 500, 500) : (500, 400, 1500, 1500)
-        func quantity(_ name: String, _ edges: [Double], _ value: KeyPath<LayerMoments, Double>) -> Quantity {
-            Quantity(title: "\(name), layer \(layer.number)", layer: place, edges: edges) { layers, _ in
+        func quantity(_ name: String, _ edges: [Double], _ value: KeyPath<LayerMoments, Double>, unit: String? = "mm")
+            -> Quantity
+        {
+            Quantity(title: "\(name), layer \(layer.number)", unit: unit, layer: place, edges: edges) { layers, _ in
                 layers[place][keyPath: value]
             }
         }
-        var energy = quantity("energy", logarithmicEdges(energies.lowerBound, energies.upperBound, count: 40), \.energy)
+        var energy = quantity(
+            "energy", logarithmicEdges(energies.lowerBound, energies.upperBound, count: 40), \.energy, unit: "MeV")
         energy.isLogarithmic = true
         let angular = [
             quantity("centre in eta", edges(-centre, centre), \.eta.centre),
@@ -108,7 +143,7 @@ struct ShowerComparison {
         return [energy] + (layer.angles > 1 ? angular : []) + [
             quantity("centre in r", edges(0, radialCentre), \.radius.centre),
             quantity("width in r", edges(0, radialWidth), \.radius.width),
-            quantity("sparsity", edges(0, 1, count: 21), \.sparsity),
+            quantity("sparsity", edges(0, 1, count: 21), \.sparsity, unit: nil),
         ]
     }
 
@@ -127,6 +162,8 @@ struct ShowerComparison {
         return Showers(
             cells: zip(showers, energies).map { cells, energy in [log10(energy)] + cells.map { $0 / energy } },
             features: zip(moments, energies).map(observables.challengeFeatures),
+            neighbours: zip(showers, energies).map { [log10($1)] + observables.neighbours(cells: $0) },
+            energies: energies,
             histograms: quantities.map { quantity in
                 guard let value = quantity.value else { return Histogram(showers.joined(), edges: quantity.edges) }
                 return Histogram(zip(moments, energies).map { Float(value($0, $1)) }, edges: quantity.edges)
@@ -148,6 +185,33 @@ struct ShowerComparison {
             ) { first, _ in first })
     }
 
+    /// Fewer showers of an energy say nothing.
+    private static let fewestOfEnergy = 100, mostEnergies = 5, mostFixedEnergies = 30
+
+    func strictFigures(of showers: Showers) -> StrictFigures {
+        func auc(_ real: [[Float]], _ other: [[Float]]) -> Double {
+            TwoSampleClassifier.separability(real, other, seed: seed).auc
+        }
+        let (sorted, distinct) = (data.energies.sorted(), Set(data.energies).sorted())
+        let ranges =
+            distinct.count <= Self.mostFixedEnergies
+            ? distinct.spread(atMost: Self.mostEnergies).map { $0...$0 }
+            : (0..<Self.mostEnergies).map {
+                sorted[$0 * sorted.count / Self.mostEnergies]...sorted[($0 + 1) * sorted.count / Self.mostEnergies - 1]
+            }
+        return StrictFigures(
+            features: auc(data.features, showers.features), neighbours: auc(data.neighbours, showers.neighbours),
+            energies: ranges.compactMap { range in
+                let sets = [data, showers].map {
+                    zip($0.features, $0.energies).filter { range.contains($0.1) }.map(\.0)
+                }
+                guard sets.allSatisfy({ $0.count >= Self.fewestOfEnergy }) else { return nil }
+                return .init(
+                    lowest: Double(range.lowerBound), highest: Double(range.upperBound), features: auc(sets[0], sets[1])
+                )
+            })
+    }
+
     /// The histograms of whole showers, and those of five layers, for the report.
     func plots(_ generated: [(name: String, showers: Showers)]) -> [ReportContents.Distribution] {
         let count = calorimeter.layers.count
@@ -155,7 +219,8 @@ struct ShowerComparison {
         return quantities.enumerated().filter { $1.layer.map(shown.contains) ?? true }.map { index, quantity in
             let reference = data.histograms[index]
             return ReportContents.Distribution(
-                title: quantity.title, edges: quantity.edges, isLogarithmic: quantity.isLogarithmic,
+                title: quantity.title + (quantity.unit.map { " (\($0))" } ?? ""), edges: quantity.edges,
+                isLogarithmic: quantity.isLogarithmic,
                 reference: reference.counts,
                 others: generated.map { name, showers in
                     let histogram = showers.histograms[index]

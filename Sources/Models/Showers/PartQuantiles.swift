@@ -17,28 +17,51 @@ struct PartQuantiles: Sendable, Equatable, Codable {
 
     /// The function from z to the level.
     struct Curve {
-        /// The limit; the z of the lowest level; the distance from there to the highest; the levels.
-        let numbers: [Float]
+        let limit: Float
+        /// The z of the lowest level, and the distance from there to the highest.
+        private let start: Float, width: Float
+        /// From `first` on it has those three numbers and the levels, then the same for the knot that has the weight `next`.
+        private let table: [Float]
+        private let first: Int, next: Float
 
         /// Level j is at z = start + width (j / segments)². The steps are short at the start, where most of a rarely hit
         /// part's energies are.
         static let segments = 24
         static let count = 4 + segments
 
-        var limit: Float { numbers[0] }
-        private var start: Float { numbers[1] }
-        private var width: Float { numbers[2] }
+        fileprivate init(_ table: [Float], first: Int, next: Float) {
+            func number(_ place: Int) -> Float { table[place] + (table[place + Self.count] - table[place]) * next }
+            (limit, start, width) = (number(first), number(first + 1), number(first + 2))
+            (self.table, self.first, self.next) = (table, first, next)
+        }
+
+        private func level(_ index: Int) -> Float {
+            let place = first + 3 + index
+            return table[place] + (table[place + Self.count] - table[place]) * next
+        }
+
+        private func place(of z: Float) -> (place: Float, segment: Int) {
+            let place = min(Self.lastPlace, (max(0, z - start) / width).squareRoot() * Float(Self.segments))
+            return (place, min(Self.segments - 1, Int(place)))
+        }
 
         func level(at z: Float) -> Float {
-            let place = min(Self.lastPlace, (max(0, z - start) / width).squareRoot() * Float(Self.segments))
-            let segment = min(Self.segments - 1, Int(place))
-            let (low, high) = (numbers[3 + segment], numbers[4 + segment])
+            let (place, segment) = place(of: z)
+            let (low, high) = (level(segment), level(segment + 1))
             return low + (high - low) * (place - Float(segment))
         }
 
+        /// The derivative of the level. It has no bound at the start, so there it is that of the first segment's middle.
+        func slope(at z: Float) -> Float {
+            let (place, segment) = place(of: z)
+            guard 0 < place, place < Self.lastPlace else { return 0 }
+            return (level(segment + 1) - level(segment)) * Float(Self.segments * Self.segments)
+                / (2 * width * max(0.5, place))
+        }
+
         func z(ofLevel level: Float) -> Float {
-            let segment = (1..<Self.segments).last { numbers[3 + $0] <= level } ?? 0
-            let (low, high) = (numbers[3 + segment], numbers[4 + segment])
+            let segment = (1..<Self.segments).last { self.level($0) <= level } ?? 0
+            let (low, high) = (self.level(segment), self.level(segment + 1))
             let place = min(Self.lastPlace, max(0, Float(segment) + (level - low) / max(high - low, 1e-9)))
             return max(start + width * pow(place / Float(Self.segments), 2), limit + 1e-4)
         }
@@ -120,14 +143,12 @@ struct PartQuantiles: Sendable, Equatable, Codable {
         return [Float(limit), Float(start), Float(width)] + levels
     }
 
-    func curve(ofGroup group: Int, whole: Float) -> Curve {
+    func curves(ofGroups groups: Range<Int>, whole: Float) -> [Curve] {
         let (knot, next) = knots.place(max(whole, least))
-        let (first, numbers) = ((group * knots.count + knot) * Curve.count, table.numbers)
-        return Curve(
-            numbers: (first..<first + Curve.count).map {
-                numbers[$0] + (numbers[$0 + Curve.count] - numbers[$0]) * next
-            })
+        return groups.map { Curve(table.numbers, first: ($0 * knots.count + knot) * Curve.count, next: next) }
     }
+
+    func curve(ofGroup group: Int, whole: Float) -> Curve { curves(ofGroups: group..<group + 1, whole: whole)[0] }
 
     /// ln(whole / least), by which levels are divided.
     static func span(of whole: Float, least: Float) -> Float { max(leastSpan, log(max(whole, least) / least)) }
@@ -137,23 +158,49 @@ struct PartQuantiles: Sendable, Equatable, Codable {
         knots.areValid && table.numbers.count == groups * knots.count * Curve.count && least > 0
     }
 
-    /// The curves as operations that other programs do: how far each z is above its limit, and the energy that it stands for
-    /// if the part is not empty. Each part has a group, and the place of its whole.
+    /// The curves of some parts as operations that other programs do. Each part has a group, and the place of its whole.
+    private struct GraphCurves {
+        /// Where each part's curve begins in the table, and the weight of the next knot.
+        let firsts: StudentGraph.Value, next: StudentGraph.Value
+        let table: StudentGraph.Value
+
+        init(
+            _ quantiles: PartQuantiles, groups: [Int], wholes: StudentGraph.Value, owners: [Int],
+            _ graph: inout StudentGraph
+        ) {
+            let place = quantiles.knots.place(wholes, &graph)
+            next = graph.picked(place.next, owners)
+            firsts = graph(
+                .add, graph.picked(graph(.multiply, place.knot, Float(Curve.count)), owners),
+                graph.constant(groups.map { Float($0 * quantiles.knots.count * Curve.count) }))
+            table = graph.constant(quantiles.table.numbers)
+        }
+
+        func number(_ offset: Int, after firsts: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value
+        {
+            let low = graph.entries(table, at: graph(.add, firsts, Float(offset)))
+            let high = graph.entries(table, at: graph(.add, firsts, Float(offset + Curve.count)))
+            return graph.between(low, high, next)
+        }
+    }
+
+    /// The limit of each group, which has the place of its whole in `owners`.
+    func limits(wholes: StudentGraph.Value, owners: [Int], _ graph: inout StudentGraph) -> StudentGraph.Value {
+        let curves = GraphCurves(
+            self, groups: Array(owners.indices), wholes: graph(.maximum, wholes, least), owners: owners, &graph)
+        return curves.number(0, after: curves.firsts, &graph)
+    }
+
+    /// How far each z is above its limit, and the energy that it stands for if the part is not empty.
     func energies(
         _ z: StudentGraph.Value, groups: [Int], wholes: StudentGraph.Value, owners: [Int], _ graph: inout StudentGraph
     ) -> (margins: StudentGraph.Value, energies: StudentGraph.Value) {
         let wholes = graph(.maximum, wholes, least)
         let spans = graph(.maximum, graph(.logarithm, graph(.divide, wholes, least)), Self.leastSpan)
-        let place = knots.place(wholes, &graph)
-        let next = graph.picked(place.next, owners)
-        let firsts = graph(
-            .add, graph.picked(graph(.multiply, place.knot, Float(Curve.count)), owners),
-            graph.constant(groups.map { Float($0 * knots.count * Curve.count) }))
-        let table = graph.constant(table.numbers)
+        let curves = GraphCurves(self, groups: groups, wholes: wholes, owners: owners, &graph)
+        let firsts = curves.firsts
         func number(_ offset: Int, after firsts: StudentGraph.Value) -> StudentGraph.Value {
-            let low = graph.entries(table, at: graph(.add, firsts, Float(offset)))
-            let high = graph.entries(table, at: graph(.add, firsts, Float(offset + Curve.count)))
-            return graph.between(low, high, next)
+            curves.number(offset, after: firsts, &graph)
         }
         let distance = graph(.maximum, graph(.subtract, z, number(1, after: firsts)), 0)
         let root = graph(.squareRoot, graph(.divide, distance, number(2, after: firsts)))
@@ -199,6 +246,17 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
         let place = graph(.minimum, graph(.maximum, steps, 0), Float(count - 1))
         let knot = graph(.minimum, graph(.floor, place), Float(count - 2))
         return (knot, graph(.subtract, place, knot))
+    }
+
+    /// From -1.7 at the first knot to 1.7 at the last. Evenly spread energies then have the deviation 1.
+    func standard(_ energy: Float) -> Float {
+        let (knot, next) = place(energy)
+        return (Float(knot) + next) * (3.4 / Float(count - 1)) - 1.7
+    }
+
+    func standard(_ energy: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
+        let (knot, next) = place(energy, &graph)
+        return graph(.subtract, graph(.multiply, graph(.add, knot, next), 3.4 / Float(count - 1)), 1.7)
     }
 }
 

@@ -3,8 +3,8 @@ import DMDTensors
 import Glibc
 
 /// A shower as standard normal numbers, by three steps of ``PartQuantiles``: the visible energy given the particle's, each
-/// layer given the visible energy, each cell given its layer. The numbers of the first two steps come first, and are
-/// decorrelated.
+/// layer given the visible energy, each cell given its layer. The numbers of the first two steps come first. They are
+/// decorrelated, or else a ``LayerChain`` draws them.
 ///
 /// Independent normal numbers therefore already make showers with the right profiles, spectrum and share of empty cells. A
 /// network only learns how the numbers depend on each other.
@@ -12,16 +12,21 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     /// The cells of each layer, and the rings that they form. The ring runs fastest.
     private let cellCounts: [Int], ringCounts: [Int]
     /// The smallest energy of a cell in the data.
-    private let least: Float
+    let least: Float
     private let total: PartQuantiles, layers: PartQuantiles, cells: PartQuantiles
     /// For each knot of `total`, Cholesky's factor of the covariance of the first numbers: `[knots, 1 + layers, 1 + layers]`.
-    private let factors: Packed<Float>
+    private let factors: Packed<Float>?
+    /// Nil if there are `factors`.
+    private let chain: LayerChain?
 
     /// The covariance is drawn towards the identity as much as by this many showers.
     private static let priorCount = 5.0
 
     /// Learns from showers, and the energies of their particles. Some cell must be above 0, and all energies.
-    init(_ showers: [[Float]], energies: [Float], cellCounts: [Int], ringCounts: [Int], least: Float) {
+    init(
+        _ showers: [[Float]], energies: [Float], cellCounts: [Int], ringCounts: [Int], least: Float,
+        drawsLayers: Bool = false
+    ) {
         (self.cellCounts, self.ringCounts, self.least) = (cellCounts, ringCounts, least)
         let ranges = cellCounts.consecutiveRanges
         let sums = showers.map { shower in ranges.map { shower[$0].reduce(0, +) } }
@@ -64,7 +69,26 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
             let noise = Self.noise(count: 1 + sums.count, sums: sums, energy: energy)
             return Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
         }
-        factors = Packed(Self.factors(rows, at: energies.map { total.knots.place(max($0, least)) }, total.knots))
+        let places = energies.map { total.knots.place(max($0, least)) }
+        factors = drawsLayers ? nil : Packed(Self.factors(rows, at: places, total.knots))
+        chain =
+            !drawsLayers
+            ? nil
+            : LayerChain(
+                rows.indices.filter { totals[$0] > 0 }.map {
+                    let limits = layers.curves(ofGroups: ranges.indices, whole: totals[$0]).map(\.limit)
+                    let whole = LayerChain.Whole(
+                        energy: total.knots.standard(energies[$0]), visible: rows[$0][0], limits: limits)
+                    return (whole, Array(rows[$0][1...]))
+                })
+    }
+
+    /// For benchmarks: those of a shower with equal cells in these layers, angles and rings.
+    init(standInFor grid: [Int]) {
+        self.init(
+            [[Float](repeating: 1, count: grid.reduce(1, *))], energies: [1],
+            cellCounts: Array(repeating: grid[1] * grid[2], count: grid[0]),
+            ringCounts: Array(repeating: grid[2], count: grid[0]), least: 1)
     }
 
     private static func factors(_ rows: [[Float]], at places: [(knot: Int, next: Float)], _ knots: LogarithmicKnots)
@@ -95,17 +119,26 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     var order: Int { 1 + cellCounts.count }
     /// The numbers of a shower.
     var width: Int { order + cellCounts.reduce(0, +) }
+    /// Layers, angles and rings; nil if the layers differ.
+    var grid: [Int]? {
+        guard let cells = cellCounts.first, let rings = ringCounts.first else { return nil }
+        return cellCounts.allSatisfy { $0 == cells } && ringCounts.allSatisfy { $0 == rings }
+            ? [cellCounts.count, cells / rings, rings] : nil
+    }
 
-    private func factor(at energy: Float) -> [Float] {
+    var drawsLayers: Bool { chain != nil }
+
+    private func factor(at energy: Float) -> [Float]? {
+        guard let factors else { return nil }
         let (knot, next) = total.knots.place(max(energy, least))
         let (size, numbers) = (order * order, factors.numbers)
         return (knot * size..<(knot + 1) * size).map { numbers[$0] + (numbers[$0 + size] - numbers[$0]) * next }
     }
 
     /// The curve of each ring of a layer.
-    private func curves(ofLayer layer: Int, energy: Float) -> [PartQuantiles.Curve] {
+    func curves(ofLayer layer: Int, energy: Float) -> [PartQuantiles.Curve] {
         let first = ringCounts[..<layer].reduce(0, +)
-        return (0..<ringCounts[layer]).map { cells.curve(ofGroup: first + $0, whole: energy) }
+        return cells.curves(ofGroups: first..<first + ringCounts[layer], whole: energy)
     }
 
     /// False in a damaged file.
@@ -113,7 +146,9 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
         cellCounts.count == ringCounts.count
             && zip(cellCounts, ringCounts).allSatisfy { 1...width ~= $0 && 1...$0 ~= $1 && $0.isMultiple(of: $1) }
             && self.width == width && least > 0 && total.fits(groups: 1) && layers.fits(groups: cellCounts.count)
-            && cells.fits(groups: ringCounts.reduce(0, +)) && factors.numbers.count == total.knots.count * order * order
+            && cells.fits(groups: ringCounts.reduce(0, +))
+            && chain.map { $0.fits(layers: cellCounts.count) && grid != nil && factors == nil }
+                ?? (factors?.numbers.count == total.knots.count * order * order)
     }
 }
 
@@ -126,10 +161,11 @@ extension ShowerQuantiles {
         let sums = ranges.map { shower[$0].reduce(0, +) }
         let noise = Self.noise(count: width, sums: sums, energy: energy)
         var numbers = Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
-        let factor = factor(at: energy)
-        for i in 0..<order {
-            numbers[i] =
-                (0..<i).reduce(numbers[i]) { $0 - factor[i * order + $1] * numbers[$1] } / factor[i * (order + 1)]
+        if let factor = factor(at: energy) {
+            for i in 0..<order {
+                numbers[i] =
+                    (0..<i).reduce(numbers[i]) { $0 - factor[i * order + $1] * numbers[$1] } / factor[i * (order + 1)]
+            }
         }
         for (layer, range) in ranges.enumerated() {
             let curves = curves(ofLayer: layer, energy: sums[layer])
@@ -183,13 +219,7 @@ extension ShowerQuantiles {
 
 extension ShowerQuantiles {
     func decoded(_ numbers: [Float], energy: Float) -> [Float] {
-        let factor = factor(at: energy)
-        let first = (0..<order).map { i in (0...i).reduce(0) { $0 + factor[i * order + $1] * numbers[$1] } }
-        let curve = total.curve(ofGroup: 0, whole: energy)
-        let visible =
-            first[0] < curve.limit
-            ? 0 : least * exp(curve.level(at: first[0]) * PartQuantiles.span(of: energy, least: least))
-        let sums = divided(visible, first[1...], cellCounts.indices.map { layers.curve(ofGroup: $0, whole: visible) })
+        let sums = layerEnergies(numbers, energy: energy)
         return cellCounts.consecutiveRanges.enumerated().flatMap { layer, range in
             divided(
                 sums[layer], numbers[order + range.lowerBound..<order + range.upperBound],
@@ -197,48 +227,124 @@ extension ShowerQuantiles {
         }
     }
 
+    /// The ``LayerNumbers`` for the first numbers of a shower.
+    func layerNumbers(_ numbers: [Float], energy: Float) -> [Float] {
+        let sums = layerEnergies(numbers, energy: energy)
+        let limits = sums.indices.flatMap { curves(ofLayer: $0, energy: sums[$0]).map(\.limit) }
+        return LayerNumbers.numbers(energies: sums, limits: limits, least: least)
+    }
+
+    /// The first numbers of a shower for as many standard normal ones. Traps: unless it ``drawsLayers``.
+    func drawn(_ noise: [Float], energy: Float) -> [Float] {
+        guard let chain else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
+        let curves = layers.curves(ofGroups: cellCounts.indices, whole: visibleEnergy(noise[0], energy: energy))
+        let whole = LayerChain.Whole(
+            energy: total.knots.standard(energy), visible: noise[0], limits: curves.map(\.limit))
+        return [noise[0]] + chain.numbers(noise[1...], whole)
+    }
+
+    private func visibleEnergy(_ z: Float, energy: Float) -> Float {
+        let curve = total.curve(ofGroup: 0, whole: energy)
+        return z < curve.limit ? 0 : least * exp(curve.level(at: z) * PartQuantiles.span(of: energy, least: least))
+    }
+
+    private func layerEnergies(_ numbers: [Float], energy: Float) -> [Float] {
+        let first =
+            factor(at: energy).map { factor in
+                (0..<order).map { i in (0...i).reduce(0) { $0 + factor[i * order + $1] * numbers[$1] } }
+            } ?? Array(numbers[..<order])
+        let visible = visibleEnergy(first[0], energy: energy)
+        return divided(visible, first[1...], layers.curves(ofGroups: cellCounts.indices, whole: visible))
+    }
+
     /// The parts of a whole, scaled so that they add up to it. The curves take turns.
     ///
     /// If all parts would be empty, the one that is nearest to its limit is not. Parts that the scaling takes below the least
     /// energy give theirs to the others.
-    private func divided(_ whole: Float, _ z: ArraySlice<Float>, _ curves: [PartQuantiles.Curve]) -> [Float] {
-        guard whole > 0 else { return z.map { _ in 0 } }
-        let margins = z.enumerated().map { $1 - curves[$0 % curves.count].limit }
-        let (lowest, span) = (min(0, margins.max() ?? 0), PartQuantiles.span(of: whole, least: least))
-        func filled(_ parts: [Float]) -> [Float] {
-            let factor = whole / parts.reduce(0, +)
-            return parts.map { $0 * factor }
+    func divided(_ whole: Float, _ z: ArraySlice<Float>, _ curves: [PartQuantiles.Curve]) -> [Float] {
+        var parts = [Float](repeating: 0, count: z.count)
+        guard whole > 0 else { return parts }
+        var largestMargin = -Float.infinity
+        for (turn, curve) in curves.enumerated() {
+            for place in stride(from: z.startIndex + turn, to: z.endIndex, by: curves.count) {
+                largestMargin = max(largestMargin, z[place] - curve.limit)
+            }
         }
-        let parts = filled(
-            z.enumerated().map {
-                margins[$0] < lowest ? 0 : least * exp(curves[$0 % curves.count].level(at: $1) * span)
-            })
+        let (lowest, span) = (min(0, largestMargin), PartQuantiles.span(of: whole, least: least))
+        for (turn, curve) in curves.enumerated() {
+            for place in stride(from: z.startIndex + turn, to: z.endIndex, by: curves.count)
+            where z[place] - curve.limit >= lowest {
+                parts[place - z.startIndex] = least * exp(curve.level(at: z[place]) * span)
+            }
+        }
+        func fill() {
+            let factor = whole / parts.reduce(0, +)
+            for place in parts.indices { parts[place] *= factor }
+        }
+        fill()
         let smallest = min(least, parts.max() ?? 0)
-        return filled(parts.map { $0 < smallest ? 0 : $0 })
+        for place in parts.indices { parts[place] = parts[place] < smallest ? 0 : parts[place] }
+        fill()
+        return parts
     }
 
     /// ``decoded(_:energy:)`` as operations that other programs do.
     func decoded(
         _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
-        let (knot, next) = total.knots.place(graph(.maximum, energy, least), &graph)
-        let (size, table) = (order * order, graph.constant(factors.numbers))
-        let places = graph(.add, graph(.multiply, knot, Float(size)), graph.constant((0..<size).map { Float($0) }))
-        let factor = graph.between(
-            graph.entries(table, at: places), graph.entries(table, at: graph(.add, places, Float(size))), next)
-        let first = graph.reduced(
-            .sum, graph(.multiply, factor, graph.repeated(graph.part(numbers, 0..<order), each: 1, times: order)),
-            length: order)
-        let found = total.energies(graph.part(first, 0..<1), groups: [0], wholes: energy, owners: [0], &graph)
-        let visible = graph(.multiply, graph(.step, found.margins), found.energies)
-        let sums = divided(
-            visible, graph.part(first, 1..<order), layers, groups: Array(cellCounts.indices),
-            counts: [cellCounts.count],
-            &graph)
+        let sums = layerEnergies(numbers, energy: energy, &graph)
         let groups = zip(ringCounts.consecutiveRanges, cellCounts).flatMap { rings, count in
             (0..<count).map { rings.lowerBound + $0 % rings.count }
         }
         return divided(sums, graph.part(numbers, order..<width), cells, groups: groups, counts: cellCounts, &graph)
+    }
+
+    func layerNumbers(
+        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
+    ) -> StudentGraph.Value {
+        let sums = layerEnergies(numbers, energy: energy, &graph)
+        let owners = ringCounts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
+        return LayerNumbers.numbers(
+            energies: sums, limits: cells.limits(wholes: sums, owners: owners, &graph), least: least, &graph)
+    }
+
+    func drawn(_ noise: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph)
+        -> StudentGraph.Value
+    {
+        guard let chain else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
+        let first = graph.part(noise, 0..<1)
+        let limits = layers.limits(
+            wholes: visibleEnergy(first, energy: energy, &graph), owners: cellCounts.map { _ in 0 }, &graph)
+        let standard = total.knots.standard(energy, &graph)
+        let own = chain.numbers(graph.part(noise, 1..<order), energy: standard, visible: first, limits: limits, &graph)
+        return graph.joined([first, own])
+    }
+
+    private func visibleEnergy(_ z: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph)
+        -> StudentGraph.Value
+    {
+        let found = total.energies(z, groups: [0], wholes: energy, owners: [0], &graph)
+        return graph(.multiply, graph(.step, found.margins), found.energies)
+    }
+
+    private func layerEnergies(
+        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
+    ) -> StudentGraph.Value {
+        var first = numbers
+        if let factors {
+            let (knot, next) = total.knots.place(graph(.maximum, energy, least), &graph)
+            let (size, table) = (order * order, graph.constant(factors.numbers))
+            let places = graph(.add, graph(.multiply, knot, Float(size)), graph.constant((0..<size).map { Float($0) }))
+            let factor = graph.between(
+                graph.entries(table, at: places), graph.entries(table, at: graph(.add, places, Float(size))), next)
+            first = graph.reduced(
+                .sum, graph(.multiply, factor, graph.repeated(graph.part(numbers, 0..<order), each: 1, times: order)),
+                length: order)
+        }
+        let visible = visibleEnergy(graph.part(first, 0..<1), energy: energy, &graph)
+        return divided(
+            visible, graph.part(first, 1..<order), layers, groups: Array(cellCounts.indices),
+            counts: [cellCounts.count], &graph)
     }
 
     /// `counts` has the number of parts in each whole.
