@@ -4,16 +4,19 @@ import CDMDOpenMP
 import DMDDevices
 import Synchronization
 
-/// Products of row-major float matrices. Our pool divides them into fixed tiles, and oneDNN computes each tile on one
+/// Products of row-major float matrices. Our pool divides them into fixed tiles, and a library computes each tile on one
 /// thread.
 package enum MatrixProduct {
     /// `c = alpha a b + beta c`. `a` and `b` may be stored transposed.
     ///
     /// Shapes: `a` `[rows, inner]`, or `[inner, rows]` if transposed. `b` `[inner, columns]`, or `[columns, inner]` if
     /// transposed. `c` `[rows, columns]`.
+    ///
+    /// `isGradient` lets it choose OpenBLAS, whose threads it then sets to one. Programs that only draw samples keep theirs.
     package static func multiply(
         _ a: UnsafePointer<Float>, transposedA: Bool = false, _ b: UnsafePointer<Float>, transposedB: Bool = false,
-        into c: UnsafeMutablePointer<Float>, rows: Int, inner: Int, columns: Int, alpha: Float = 1, beta: Float = 0
+        into c: UnsafeMutablePointer<Float>, rows: Int, inner: Int, columns: Int, alpha: Float = 1, beta: Float = 0,
+        isGradient: Bool = false
     ) {
         kernel(.matrixProduct(rows: rows, inner: inner, columns: columns), .matrixProduct) { memory in
             let a = memory.read(a, transposedA ? [inner, rows] : [rows, inner])
@@ -23,20 +26,40 @@ package enum MatrixProduct {
         } computed: {
             let (height, width) = tile(rows: rows, inner: inner, columns: columns)
             let across = (columns + width - 1) / width
+            let usesOpenBLAS = isGradient && columns * max(rows, inner) >= 1 << 16 && prefersOpenBLAS
             ThreadPool.forEach((rows + height - 1) / height * across) { tile in
                 let (row, column) = (tile / across * height, tile % across * width)
+                let (m, n) = (min(height, rows - row), min(width, columns - column))
+                let (left, leftStride) = transposedA ? (a + row, rows) : (a + row * inner, inner)
+                let (right, rightStride) = transposedB ? (b + column * inner, inner) : (b + column, columns)
+                let target = c + row * columns + column
                 // Inside a parallel region, oneDNN only uses the calling thread. Outside of one, this makes it do so.
                 if omp_in_parallel() == 0 { omp_set_num_threads(1) }
+                if usesOpenBLAS {
+                    return cblas_sgemm(
+                        CblasRowMajor, transposedA ? CblasTrans : CblasNoTrans, transposedB ? CblasTrans : CblasNoTrans,
+                        blasint(m), blasint(n), blasint(inner), alpha, left, blasint(leftStride), right,
+                        blasint(rightStride),
+                        beta, target, blasint(columns))
+                }
                 OneDNN.check(
                     dnnl_sgemm(
-                        transposedA ? 0x54 : 0x4E, transposedB ? 0x54 : 0x4E, Int64(min(height, rows - row)),
-                        Int64(min(width, columns - column)), Int64(inner), alpha, a + (transposedA ? row : row * inner),
-                        Int64(transposedA ? rows : inner), b + (transposedB ? column * inner : column),
-                        Int64(transposedB ? inner : columns), beta, c + row * columns + column, Int64(columns)),
+                        transposedA ? 0x54 : 0x4E, transposedB ? 0x54 : 0x4E, Int64(m), Int64(n), Int64(inner), alpha,
+                        left, Int64(leftStride), right, Int64(rightStride), beta, target, Int64(columns)),
                     "matrix product")
             }
         }
     }
+
+    /// With AVX2, oneDNN takes up to half as long again for the gradients of wide layers. OpenBLAS is
+    /// slow on every processor that it does not know.
+    private static let prefersOpenBLAS: Bool = {
+        guard PanelProduct.width == 16, ["Haswell", "Zen"].contains(String(cString: openblas_get_corename())) else {
+            return false
+        }
+        openblas_set_num_threads(1)
+        return true
+    }()
 
     /// The size of a tile of the result. It depends only on the sizes, so that no value depends on the number of threads. A
     /// result of few rows is cut in its columns too, unless the product is too small to share.

@@ -107,6 +107,22 @@ package enum VectorMath {
         }
     }
 
+    /// For each number x a row with cos 2πfx for each of the frequencies f, and then the sines.
+    package static func waves(of numbers: [Float], turnsPerUnit: [Float], into result: UnsafeMutablePointer<Float>) {
+        let count = turnsPerUnit.count
+        turnsPerUnit.withUnsafeBufferPointer { frequencies in
+            guard let frequencies = frequencies.baseAddress else { return }
+            for (row, x) in numbers.enumerated() {
+                Chunk.forEach(count) { offset, lanes in
+                    let turns = Chunk.load(frequencies + offset, lanes) * x
+                    let (sin, cos) = sinCosOfTurns(turns - turns.rounded(.down))
+                    Chunk.store(cos, result + 2 * row * count + offset, lanes)
+                    Chunk.store(sin, result + (2 * row + 1) * count + offset, lanes)
+                }
+            }
+        }
+    }
+
     /// The sums of x - y, of its magnitude and of its square, in a fixed order. Without `y` it is 0.
     package static func sums(of x: UnsafePointer<Float>, minus y: UnsafePointer<Float>? = nil, count: Int) -> (
         values: Double, magnitudes: Double, squares: Double

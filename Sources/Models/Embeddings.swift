@@ -1,4 +1,5 @@
 package import DMDDiffusion
+import DMDKernels
 package import DMDTensors
 import Glibc
 
@@ -96,7 +97,13 @@ extension NetworkConfiguration {
 func slowWaves(_ conditioning: [Float], channels: Int) -> Tensor {
     let half = channels / 2
     let frequencies = (0..<half).map { pow(16, Double($0) / Double(half - 1)) }
-    return noiseWaves(of: conditioning, waves: half, order: .cosineFirst) { Double($0) * frequencies[$1] }
+    if conditioning.allSatisfy({ $0 == conditioning[0] }) {
+        return noiseWaves(of: conditioning, waves: half, order: .cosineFirst) { Double($0) * frequencies[$1] }
+    }
+    // Training has a level for each sample, and needs no more than float32.
+    let result = Tensor(uninitialized: Shape(conditioning.count, 2 * half))
+    VectorMath.waves(of: conditioning, turnsPerUnit: frequencies.map { Float($0 / (2 * .pi)) }, into: result.pointer)
+    return result
 }
 
 /// Cosines and sines of an angle for each sample and wave, `[samples, 2 waves]`. If a sample has the noise level of the
@@ -141,9 +148,13 @@ struct EmbeddingMap: Sendable {
             initializer: .normal(deviation: 1))
     }
 
-    /// Shapes: waves `[N, C]`, result `[N, channels]`.
+    /// Shapes: waves `[N, C]`, or `[1, C]` for all; result `[N, channels]`.
     func callAsFunction(_ waves: Tensor, _ condition: Condition, _ weights: BoundWeights) -> Variable {
-        self.condition.add(condition, to: noise(waves, weights), weights)
+        var rows = noise(waves, weights)
+        if waves.shape[0] < condition.count {
+            rows = eachSample(reshape(rows, Shape(channels)), count: condition.count)
+        }
+        return self.condition.add(condition, to: rows, weights)
     }
 
     /// The part of the noise level.

@@ -93,18 +93,19 @@ package func linear(_ x: Variable, weight: Variable, bias: Variable?) -> Variabl
         if let slot = weight.slot {
             MatrixProduct.multiply(
                 gradient.pointer, transposedA: true, x.value.pointer, into: slot.accumulator, rows: columns,
-                inner: rows, columns: inner, beta: 1)
+                inner: rows, columns: inner, beta: 1, isGradient: true)
         }
         if let slot = bias?.slot {
-            let total = slot.accumulator
-            for row in 0..<rows {
-                Elementwise.add(total, gradient.pointer + row * columns, into: total, count: columns)
-            }
+            let sum = Tensor(uninitialized: Shape(columns))
+            Elementwise.sumOverPixels(
+                gradient.activations, into: sum.pointer, samples: 1, pixels: rows, channels: columns)
+            slot.add(sum)
         }
         if let slot = x.slot {
             let dx = Tensor(uninitialized: x.shape)
             MatrixProduct.multiply(
-                gradient.pointer, weight.value.pointer, into: dx.pointer, rows: rows, inner: columns, columns: inner)
+                gradient.pointer, weight.value.pointer, into: dx.pointer, rows: rows, inner: columns, columns: inner,
+                isGradient: true)
             slot.add(dx)
         }
     }
@@ -233,10 +234,8 @@ package func eachSample(_ x: Variable, count: Int) -> Variable {
     Elementwise.repeatRow(x.value.pointer, into: y.pointer, rows: count, count: size)
     return result(of: [x], y) { gradient in
         guard let slot = x.slot else { return }
-        let sum = Tensor(repeating: 0, x.shape)
-        for sample in 0..<count {
-            Elementwise.add(sum.pointer, gradient.pointer + sample * size, into: sum.pointer, count: size)
-        }
+        let sum = Tensor(uninitialized: x.shape)
+        Elementwise.sumOverPixels(gradient.activations, into: sum.pointer, samples: 1, pixels: count, channels: size)
         slot.add(sum)
     }
 }

@@ -13,6 +13,7 @@ private struct Sizes: Sendable, CustomTestStringConvertible {
         Sizes(rows: 16, inner: 65, columns: 3), Sizes(rows: 17, inner: 16, columns: 64),
         Sizes(rows: 259, inner: 3, columns: 5),  // more than one tile of rows
         Sizes(rows: 130, inner: 64, columns: 259),  // and of columns
+        Sizes(rows: 261, inner: 19, columns: 259),  // large enough for OpenBLAS
     ], [false, true])
 private func matrixProductEqualsDefinition(sizes: Sizes, transposes: Bool) {
     let (rows, inner, columns) = (sizes.rows, sizes.inner, sizes.columns)
@@ -23,7 +24,7 @@ private func matrixProductEqualsDefinition(sizes: Sizes, transposes: Bool) {
         var c = start
         MatrixProduct.multiply(
             a, transposedA: transposedA, b, transposedB: transposedB, into: &c, rows: rows, inner: inner,
-            columns: columns, alpha: 0.5, beta: 2)
+            columns: columns, alpha: 0.5, beta: 2, isGradient: true)
         var expected = start.map { 2 * Double($0) }
         for r in 0..<rows {
             for c in 0..<columns {

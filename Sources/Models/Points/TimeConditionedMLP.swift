@@ -119,7 +119,10 @@ struct TimeConditionedMLP: Backbone {
     }
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
-        Embedding(silu(map(slowWaves(noiseLevels, channels: channels), condition, weights)))
+        // In a sampler's calls, one row serves all examples. A device has one program for all noise levels.
+        let isShared = weights.weights.device == nil && noiseLevels.allSatisfy { $0 == noiseLevels[0] }
+        let waves = slowWaves(isShared ? [noiseLevels[0]] : noiseLevels, channels: channels)
+        return Embedding(silu(map(waves, condition, weights)))
     }
 
     /// The network's output for an array as operations that other programs do. All examples have the same noise level.
