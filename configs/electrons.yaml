@@ -3,10 +3,8 @@
 #     dmd2 run electrons
 #     dmd2 sample runs/electrons --images 10000 --output electrons.h5
 #
-# The run simulates 30,000 showers by textbook formulas, in the layout of the CaloChallenge's second data set. If you
-# have its files, or your own in this layout, name them:
-#
-#     dmd2 run electrons --set 'data.source=dataset_2_*.hdf5' --set run.folder=runs/geant4
+# The run simulates 30,000 showers by textbook formulas, in the layout of the CaloChallenge's second data set. For
+# its files, or your own in this layout, the configuration geant4 makes a far better student.
 
 run:
   name: electrons

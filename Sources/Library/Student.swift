@@ -193,7 +193,7 @@ public struct Student: Sendable {
         }
         guard let graph, let transform else {
             throw .argument(
-                "only students with network.type mlp, dit, grid or rings, without captions and autoencoder, can be written as C or ONNX models; write others as .safetensors"
+                "only students with network.type mlp, dit, grid or rings, without captions and autoencoder, can be written as C or ONNX models; use .safetensors for this network"
             )
         }
         return (graph, transform)

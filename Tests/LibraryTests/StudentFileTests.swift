@@ -60,7 +60,7 @@ import Testing
     }
 
     /// Students with convolutions, of the kinds that the rules choose. The showers have enough cells for Winograd's algorithm.
-    private static func convolutionalStudents() throws -> [(name: String, parts: Parts, condition: Float)] {
+    private static func convolutionalStudents() throws -> [(name: String, parts: Parts, condition: [Float])] {
         func examples(_ count: Int) -> [[Float]] {
             (0..<60).map {
                 RandomStream(seed: 2, purpose: .checkNoise).normal(Shape(1, count), step: 0, firstSample: $0).elements
@@ -70,26 +70,27 @@ import Testing
         var network = NetworkConfiguration(
             backbone: .grid, resolution: 6, imageChannels: 3, classes: 3, channelMultipliers: [1, 2],
             attentionResolutions: [])
-        var students = [("pictures", student(network, sigmas: [2.5, 0.5], nil, deviation: 0.1), Float(2))]
+        var students = [("pictures", student(network, sigmas: [2.5, 0.5], nil, deviation: 0.1), [Float(2)])]
         (network.resolution, network.classes, network.conditional, network.numberCount) = (1, 1, false, 1)
         for (name, sizes, patch) in [("series", [2, 37], [2, 4]), ("maps", [9, 13], [2, 2])] {
             let count = sizes.reduce(1, *)
             (network.arraySizes, network.patch, network.imageChannels) = (sizes, patch, count)
             let transform = try ArrayTransform(
                 .linear, sizes: sizes, detector: nil, examples: examples(count), conditions: conditions)
-            students.append((name, student(network, sigmas: [2.5], transform, deviation: 0.1), 330))
+            students.append((name, student(network, sigmas: [2.5], transform, deviation: 0.1), [330]))
         }
         let transform = try ArrayTransform(
             .quantiles, sizes: [448],
             detector: .init(parts: Array(repeating: 16, count: 28), rings: Array(repeating: 2, count: 28)),
-            examples: examples(448).map { $0.map { $0 > 0 ? exp($0) : 0 } }, conditions: conditions, drawsLayers: true)
+            examples: examples(448).map { $0.map { $0 > 0 ? exp($0) : 0 } },
+            conditions: conditions.map { $0 + [$0[0].truncatingRemainder(dividingBy: 3)] }, drawsLayers: true)
         (network.backbone, network.arraySizes, network.patch, network.channelMultipliers) = (
             .rings, [28, 8, 2], [], [1]
         )
         (network.imageChannels, network.numberCount, network.blocks, network.knowsAngles) = (
             448, transform.numberCount, 2, true
         )
-        return students + [("rings", student(network, sigmas: [2.5, 0.5], transform, deviation: 0.1), 330)]
+        return students + [("rings", student(network, sigmas: [2.5, 0.5], transform, deviation: 0.1), [330, 1])]
     }
 
     @Test("Students with convolutions make the same examples as C files, and in ONNX Runtime if it is there")
@@ -105,14 +106,14 @@ import Testing
             let student = try Student(parts.description, parts.weights)
             let expected =
                 name == "pictures"
-                ? try student.images(labels: [Int(condition)], seed: 7).values
-                : try student.examples(conditions: [[condition]], seed: 7)[0]
+                ? try student.images(labels: [Int(condition[0])], seed: 7).values
+                : try student.examples(conditions: [condition], seed: 7)[0]
             let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
             var values = expected.map { _ in Float.nan }
-            #expect(generate([condition], 7, 0, &values) == 0 && generate([-1], 7, 0, &values) == 1)
+            #expect(generate(condition, 7, 0, &values) == 0 && generate([-1, 1], 7, 0, &values) == 1)
             Self.expectEqual(values, expected, name + " in C")
             guard ONNXRuntime.isThere else { continue }
-            var inputs = ["conditions": [[Double(condition)]]]
+            var inputs = ["conditions": [condition.map(Double.init)]]
             for call in student.sigmas.indices {
                 let noise = RandomStream(seed: 7, purpose: .evaluationNoise, draw: call).normal(
                     Shape(1, student.noiseCount), step: 0, firstSample: 0)

@@ -98,32 +98,43 @@ struct RingNetworkTests {
         )
     }
 
+    @Test("The waves of several noise levels are those of each alone")
+    func waves() {
+        let levels: [Float] = [-1.55, -0.3, 0, 1.1]
+        let alone = levels.flatMap { slowWaves([$0], channels: 40).elements }
+        #expect(zip(slowWaves(levels, channels: 40).elements, alone).allSatisfy { abs($0 - $1) < 3e-6 })
+    }
+
     @Test("Drawn layers depend on each other as those of the data, also where no covariance shows it")
     func layerChain() throws {
-        // The third layer is bright if the first two differ, and the last is empty if the third is dim.
-        let showers = (0..<1500).map { number in
-            let z = Self.normal(4, seed: UInt64(number))
-            return [
-                1000, exp(z[0]), exp(z[1]), exp(abs(z[0] - z[1]) + 0.3 * z[2]), abs(z[0] - z[1]) < 1 ? 0 : exp(z[3]),
-            ]
+        // The third layer is bright if the first two differ, and the fourth is empty otherwise. The second condition triples the last.
+        let showers = (0..<2000).map { number -> [Float] in
+            let z = Self.normal(5, seed: UInt64(number))
+            let (difference, last) = (abs(z[0] - z[1]), Float(1000 + number % 2 * 2000) * exp(0.2 * z[4]))
+            return [exp(z[0]), exp(z[1]), exp(difference + 0.3 * z[2]), difference < 1 ? 0 : exp(z[3]), last]
         }
         let transform = try ArrayTransform(
             .quantiles, sizes: [5], detector: .init(parts: [1, 1, 1, 1, 1]), examples: showers,
-            conditions: showers.map { _ in [500] }, drawsLayers: true)
-        let drawn = (2000..<3500).map { seed in
-            let first = transform.drawn(Self.normal(6, seed: UInt64(seed)), conditions: [500], sigmaData: 0.5)
-            return transform.decoded(floats: first + [0, 0, 0, 0, 0], conditions: [500], sigmaData: 0.5)
+            conditions: showers.indices.map { [500, Float($0 % 2)] }, drawsLayers: true)
+        let drawn = (2000..<4000).map { seed -> [Float] in
+            let first = transform.drawn(
+                Self.normal(6, seed: UInt64(seed)), conditions: [500, Double(seed % 2)], sigmaData: 0.5)
+            return transform.decoded(
+                floats: first + [0, 0, 0, 0, 0], conditions: [500, Float(seed % 2)], sigmaData: 0.5)
         }
-        /// Where the first two layers differ, and where they do not: the mean logarithm of the third, and how often the last is hit.
+        #expect(drawn.indices.count { (drawn[$0][4] > 1730) == ($0 % 2 == 1) } > 1800)
+        /// Where the first two layers differ, and where they do not: the mean logarithm of the third, and how often the fourth is hit.
         func figures(_ showers: [[Float]]) -> [Float] {
             [true, false].flatMap { areAlike -> [Float] in
-                let own = showers.filter { (abs(log($0[1] / $0[2])) < 1) == areAlike }
-                let (sum, hits): (Float, Int) = (own.map { log($0[3] + 0.1) }.reduce(0, +), own.count { $0[4] > 0 })
+                let own = showers.filter { (abs(log($0[0] / $0[1])) < 1) == areAlike }
+                let (sum, hits): (Float, Int) = (own.map { log($0[2] + 0.1) }.reduce(0, +), own.count { $0[3] > 0 })
                 return [sum / Float(own.count), Float(hits) / Float(own.count)]
             }
         }
         let (real, own) = (figures(showers), figures(drawn))
-        #expect(real[2] - real[0] > 1 && zip(real, own).allSatisfy { abs($0 - $1) < 0.12 }, "\(own), not \(real)")
+        #expect(real[2] - real[0] > 1 && [0, 2].allSatisfy { abs(real[$0] - own[$0]) < 0.12 }, "\(own), not \(real)")
+        // A normal distribution cannot give both certain hits and faint ones. With a covariance alone, the two are equal.
+        #expect(own[3] - own[1] > 0.45, "\(own)")
     }
 
     @Test("The observables of a layer are those of the shower that people get")

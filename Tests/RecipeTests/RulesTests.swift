@@ -34,6 +34,21 @@ struct RulesTests {
         #expect(Self.weightCount(large) > Self.weightCount(small))
     }
 
+    @Test("Showers in round layers keep their network, which grows with the time")
+    func rings() {
+        var data = NetworkConfiguration(
+            backbone: .rings, resolution: 1, imageChannels: 6480, classes: 1, conditional: false,
+            numberCount: 1 + LayerNumbers.count(in: [45, 16, 9]))
+        data.arraySizes = [45, 16, 9]
+        let networks = [60.0, 600, 36000].map {
+            Rules.network(data, ExampleShape(arraySizes: data.arraySizes), count: 10_000, Budget(seconds: $0, cores: 2))
+        }
+        let counts = networks.map(Self.weightCount)
+        #expect(networks.allSatisfy { $0.backbone == .rings && $0.faults.isEmpty })
+        #expect(networks[1].channels == 32 && networks[1].blocks == 4, "as in configs/geant4.yaml")
+        #expect(counts[0] < counts[1] && counts[1] < counts[2])
+    }
+
     @Test("Few examples get a small network, however long the run")
     func fewExamples() {
         #expect(Self.weightCount(Self.network([10], count: 3000, Budget(seconds: 36000, cores: 64))) <= 40_000)

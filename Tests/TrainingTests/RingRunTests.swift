@@ -65,13 +65,13 @@ struct RingRunTests {
     }
 
     @Test(
-        "The discriminator of layers teaches the student which cells are hit together, which its teacher does not know")
+        "The student learns which cells are hit together, and does not drift where the discriminator is blind")
     func goodStudent() throws {
         let configuration = try configuration(
             "run",
             [
-                "teacher.steps=1", "imitate.steps=150", "distil.studentUpdates=400",
-                "distil.microbatches=1", "distil.studentLearningRate=1e-3",
+                "teacher.steps=300", "imitate.steps=150", "distil.studentUpdates=400",
+                "distil.microbatches=1", "distil.studentLearningRate=4e-4",
             ])
         _ = try runAllStages(configuration, upTo: .distil)
         let checkpoint = try #require(

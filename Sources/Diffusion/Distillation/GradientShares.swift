@@ -14,8 +14,12 @@ package enum StudentLoss: String, Sendable, CaseIterable {
 ///
 /// The gradient of a discriminator that only guesses is noise. So that on observables has a sixth of its share then, and all of it
 /// once its loss is 0.2 below that of guessing.
+///
+/// ``PartObservables`` can be blind to some changes of an example, such as a common factor in a shower's layer. Only matching
+/// holds the student there, and it could never prevail if the others grew with it. So with these, the numerator has a bound.
 package struct GradientShares: Sendable {
     private let shares: [StudentLoss: Float]
+    private var mostMatchingNorm = Float.infinity
     /// The running means of the norms, without the weights that follow from them. They are the same on all ranks.
     package var norms: [StudentLoss: Double] = [:]
     /// The running mean of the loss of the discriminator on observables.
@@ -23,13 +27,19 @@ package struct GradientShares: Sendable {
 
     /// 2 ln 2.
     private static let guessingLoss = 1.386
+    /// The bound, as the root mean square of the matching direction. Showers from Geant4 stay near 0.04.
+    private static let mostDirection = 0.06
 
-    package init(_ configuration: DistillationConfiguration) {
+    package init(_ configuration: DistillationConfiguration, observables: RealObservables? = nil) {
         let all: [StudentLoss: Double] = [
             .gan: configuration.ganWeight == .byShare ? configuration.ganShare : 0,
             .observables: configuration.observableShare, .coverage: configuration.coverageShare,
         ]
         shares = all.filter { $0.value > 0 }.mapValues { Float($0) }
+        if let parts = observables?.parts {
+            mostMatchingNorm = Float(
+                configuration.matchingWeight * Self.mostDirection / Double(parts.valueCount).squareRoot())
+        }
     }
 
     /// All losses keep their weights.
@@ -58,6 +68,7 @@ package struct GradientShares: Sendable {
         if loss == .observables { share *= Float(min(1, max(1 / 6, (Self.guessingLoss - observableLoss) / 0.2))) }
         // A gradient that leaps up must not wait for its mean.
         let usual = max(norms[loss].map { Float($0) } ?? norm, norm / 2)
-        return usual > 0 ? share * (norms[.matching].map { Float($0) } ?? own[.matching] ?? 1) / usual : 0
+        let matching = (norms[.matching].map { Float($0) } ?? own[.matching]).map { min($0, mostMatchingNorm) }
+        return usual > 0 ? share * (matching ?? 1) / usual : 0
     }
 }

@@ -29,6 +29,8 @@ extension PartObservables {
 struct StandardParts: Sendable {
     private let observables: any PartObservables
     private let means: [Float], factors: [Float]
+    /// The numbers of an example.
+    let valueCount: Int
 
     /// The numbers for a part. Zeros fill them up to a multiple of 16, which the fastest kernels need.
     var width: Int { means.count + (-means.count & 15) }
@@ -49,6 +51,7 @@ struct StandardParts: Sendable {
                 }
             }
         }
+        valueCount = examples.shape.countPerSample
         let count = Double(condition.count * observables.partCount)
         (self.observables, means) = (observables, sums.map { Float($0 / count) })
         factors = zip(sums, squares).map {

@@ -52,6 +52,25 @@ extension ArrayTransform {
                 if needsValues { visit(ordered(row.values)) }
             }
         }
+        /// It needs the survey.
+        func learnConditions() -> (columns: [ConditionColumn], areLogarithms: [Bool], rows: [[Float]]) {
+            let columns = fields.conditions.columns.enumerated().map { place, column in
+                let own = sample.map { $0.conditions[place] }
+                return isEarlier
+                    ? ConditionColumn(range: (own.min() ?? 0)...(own.max() ?? 0))
+                    : place == 0 && kind.dividesEnergy
+                        ? ConditionColumn(range: ranges.all[0])
+                        : ConditionColumn(of: column.field, range: ranges.all[place], sample: own)
+            }
+            let narrowed = sample.map { Self.narrowed($0.conditions, columns) }
+            let areLogarithms = zip(columns, columns.map(\.width).consecutiveRanges).flatMap { column, places in
+                places.map { place in
+                    column.form == .plain && column.least > 0
+                        && ConditionColumn.spansMagnitudes(narrowed.map { $0[place] }.sorted())
+                }
+            }
+            return (columns, areLogarithms, narrowed.map { Self.scaled($0, areLogarithms) })
+        }
         if let detector, kind.dividesEnergy {
             for (number, row) in sample.enumerated() { try Self.checkShower(row, number: number) }
             try survey(needsValues: false) { _ in }
@@ -67,9 +86,11 @@ extension ArrayTransform {
             let showers = sample.map { Self.cells(ordered($0.values), negligible: limit) }
             let energies = sample.map { Float($0.conditions[0]) }
             if kind == .quantiles {
+                let rows = learnConditions().rows
+                let spread = Spread(rows)
                 let quantiles = ShowerQuantiles(
                     showers, energies: energies, cellCounts: detector.parts, ringCounts: detector.rings, least: least,
-                    drawsLayers: drawsLayers)
+                    others: drawsLayers ? rows.map { Array(spread.standard($0)[1...]) } : nil)
                 (scaling, values, energyDependence) = (.quantiles(quantiles), Spread(width: quantiles.width), nil)
             } else {
                 let (scaling, hasRoots) = (Scaling.shares(parts: detector.parts), kind == .sharesByEnergy)
@@ -120,23 +141,10 @@ extension ArrayTransform {
                     strength: strength)
             }
         }
-        let columns = fields.conditions.columns.enumerated().map { place, column in
-            let own = sample.map { $0.conditions[place] }
-            return isEarlier
-                ? ConditionColumn(range: (own.min() ?? 0)...(own.max() ?? 0))
-                : place == 0 && kind.dividesEnergy
-                    ? ConditionColumn(range: ranges.all[0])
-                    : ConditionColumn(of: column.field, range: ranges.all[place], sample: own)
-        }
-        let narrowed = sample.map { Self.narrowed($0.conditions, columns) }
-        let areLogarithms = zip(columns, columns.map(\.width).consecutiveRanges).flatMap { column, places in
-            places.map { place in
-                column.form == .plain && column.least > 0
-                    && ConditionColumn.spansMagnitudes(narrowed.map { $0[place] }.sorted())
-            }
-        }
-        (conditionColumns, self.areLogarithms) = (isEarlier ? nil : columns, areLogarithms)
-        conditions = Spread(narrowed.map { Self.scaled($0, areLogarithms) })
+        let learnt = learnConditions()
+        (conditionColumns, areLogarithms, conditions) = (
+            isEarlier ? nil : learnt.columns, learnt.areLogarithms, Spread(learnt.rows)
+        )
     }
 
     /// For the export of a network of pictures: it leaves the pixels as they are, and its condition is the class, if there are any.

@@ -175,7 +175,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
             valueCount -= 1 + parts.count
             guard parts.allSatisfy({ 1...width ~= $0 }), parts.reduce(0, +) == valueCount else { return false }
         case .quantiles(let quantiles):
-            guard quantiles.fits(width: width) else { return false }
+            guard quantiles.fits(width: width, conditionCount: numberCount) else { return false }
             valueCount -= quantiles.order
         }
         // In a damaged file, a product of sizes may be too large for an integer.
@@ -282,7 +282,9 @@ extension ArrayTransform {
 extension ArrayTransform {
     /// The numbers before the ``networkPlaces``, for as many standard normal ones.
     package func drawn(_ noise: [Float], conditions: [Double], sigmaData: Float) -> [Float] {
-        layerQuantiles?.drawn(noise, energy: Float(conditions[0])).map { $0 * sigmaData } ?? []
+        layerQuantiles?.drawn(noise, energy: Float(conditions[0]), others: encoded(conditions: conditions)[1...]).map {
+            $0 * sigmaData
+        } ?? []
     }
 
     /// Turns a network's numbers into an example with the units and the order of the data. `conditions` have these units too.

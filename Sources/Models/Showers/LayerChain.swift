@@ -6,23 +6,23 @@ import Glibc
 /// The numbers of ``PartQuantiles`` are normal one by one, but not together: a late start shifts the whole profile, and an empty
 /// layer is likely to be followed by another. So a small MLP, the same for all layers, gives each its mean and deviation.
 ///
-/// It reads the *past*, the last numbers and some weighted sums of all, and what is *given*: the layer's limit and depth, the
-/// particle's energy and the number of the visible energy. An empty layer enters as a fixed step below its limit.
+/// It reads the *past*, the last numbers and some weighted sums of all, and what is *given*: the layer's limit and depth, and
+/// numbers about the whole shower. An empty layer enters as a fixed step below its limit.
 struct LayerChain: Sendable, Equatable, Codable {
-    private let layers: Int
+    private let layers: Int, givenCount: Int
     /// In the ``Network``'s layout.
     private let weights: Packed<Float>
 
-    private static let lastCount = 4, sumCount = 8, givenCount = 4, channels = 32
+    private static let lastCount = 4, sumCount = 8, channels = 32
     private static let emptyStep: Float = 0.7, mostNumber: Float = 6
 
-    /// What is known about a shower before its layers. `energy` is the particle's, from -1.7 to 1.7 over the data.
+    /// What is known about a shower before its layers: numbers of deviation 1, and each layer's limit.
     struct Whole {
-        let energy: Float, visible: Float, limits: [Float]
+        let known: [Float], limits: [Float]
 
         /// `[layers, givenCount]`.
         var given: [Float] {
-            limits.indices.flatMap { [max(-3, limits[$0]) / 2 + 1, depth($0, of: limits.count), energy, visible] }
+            limits.indices.flatMap { [max(-3, limits[$0]) / 2 + 1, depth($0, of: limits.count)] + known }
         }
 
         func entering(_ z: Float, layer: Int) -> Float { z < limits[layer] ? limits[layer] - emptyStep : z }
@@ -37,7 +37,7 @@ struct LayerChain: Sendable, Equatable, Codable {
         /// The places of weights `[outputs, inputs]`, and of biases.
         let given: Int, past: Int, hidden: Int, hiddenBias: Int, output: Int, outputBias: Int
 
-        init(layers: Int) {
+        init(layers: Int, givenCount: Int) {
             shares = layout.add("shares", [sumCount, layers], .normal(deviation: 0.1))
             biases = layout.add("biases", [layers, channels], .zeros)
             given = layout.add("given", [channels, givenCount], .uniform(bound: 0.25))
@@ -50,8 +50,9 @@ struct LayerChain: Sendable, Equatable, Codable {
     }
 
     /// False in a damaged file.
-    func fits(layers: Int) -> Bool {
-        self.layers == layers && weights.numbers.count == Network(layers: layers).layout.elementCount
+    func fits(layers: Int, knownCount: Int) -> Bool {
+        self.layers == layers && givenCount == 2 + knownCount
+            && weights.numbers.count == Network(layers: layers, givenCount: givenCount).layout.elementCount
     }
 }
 
@@ -66,8 +67,8 @@ extension LayerChain {
 
     /// Maximises the likelihood of the showers' numbers. That of an empty layer is the share below its limit (Tobin 1958).
     init(_ showers: [(whole: Whole, numbers: [Float])]) {
-        layers = showers[0].numbers.count
-        let (network, steps) = (Network(layers: layers), min(Self.mostSteps, showers.count))
+        (layers, givenCount) = (showers[0].numbers.count, 2 + showers[0].whole.known.count)
+        let (network, steps) = (Network(layers: layers, givenCount: givenCount), min(Self.mostSteps, showers.count))
         let own = NetworkWeights(network.layout, seed: 0)
         own.device = nil
         var constants = AdamWConfiguration()
@@ -82,7 +83,7 @@ extension LayerChain {
             let batch = (0..<Self.batch).map { choice.integer(in: 0...showers.count - 1, step: step, sample: $0) }
             let (tape, gradient) = (Tape(), Tensor(repeating: 0, Shape(network.layout.elementCount)))
             let weights = BoundWeights.tracked(own, on: tape, gradient: gradient)
-            let given = Variable(Tensor(batch.flatMap { rows[$0].0 }, Shape(batch.count * layers, Self.givenCount)))
+            let given = Variable(Tensor(batch.flatMap { rows[$0].0 }, Shape(batch.count * layers, givenCount)))
             let past = pasts(batch.map { rows[$0].1 }, shares: weights[network.shares])
             let read = add(
                 linear(given, weight: weights[network.given], bias: nil),
@@ -153,7 +154,7 @@ extension LayerChain {
 
     /// The numbers of the layers for standard normal `noise`.
     func numbers(_ noise: ArraySlice<Float>, _ whole: Whole) -> [Float] {
-        let network = Network(layers: layers)
+        let network = Network(layers: layers, givenCount: givenCount)
         let (parts, given) = (parts(network), whole.given)
         func linear(_ x: [Float], _ weight: Int, _ bias: some Sequence<Float>) -> [Float] {
             bias.enumerated().map { row, start in
@@ -165,7 +166,7 @@ extension LayerChain {
         var past = [Float](repeating: 0, count: Self.lastCount + Self.sumCount)
         return noise.enumerated().map { layer, noise in
             let known = linear(
-                Array(given[layer * Self.givenCount..<(layer + 1) * Self.givenCount]), network.given,
+                Array(given[layer * givenCount..<(layer + 1) * givenCount]), network.given,
                 parts[network.biases].dropFirst(layer * Self.channels).prefix(Self.channels))
             let second = linear(silu(linear(past, network.past, known)), network.hidden, parts[network.hiddenBias])
             let output = linear(silu(second), network.output, parts[network.outputBias])
@@ -182,22 +183,22 @@ extension LayerChain {
 
     /// ``numbers(_:_:)`` as operations that other programs do.
     func numbers(
-        _ noise: StudentGraph.Value, energy: StudentGraph.Value, visible: StudentGraph.Value,
+        _ noise: StudentGraph.Value, known wholes: StudentGraph.Value,
         limits: StudentGraph.Value, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
-        let network = Network(layers: layers)
+        let network = Network(layers: layers, givenCount: givenCount)
         let tensors = zip(parts(network), network.layout.entries).map { Tensor(Array($0), Shape($1.shape)) }
         let all = graph.joined([
             graph(.add, graph(.divide, graph(.maximum, limits, -3), 2), 1),
-            graph.constant((0..<layers).map { Self.depth($0, of: layers) }), energy, visible,
+            graph.constant((0..<layers).map { Self.depth($0, of: layers) }), wholes,
         ])
-        let given = graph.picked(all, (0..<layers).flatMap { [$0, layers + $0, 2 * layers, 2 * layers + 1] })
+        let given = graph.picked(all, (0..<layers).flatMap { [$0, layers + $0] + Array(2 * layers..<all.count) })
         let known = graph(
             .add, graph.linear(given, weight: tensors[network.given], bias: nil),
             graph.constant(tensors[network.biases].elements))
         let (empties, shares) = (graph(.subtract, limits, Self.emptyStep), tensors[network.shares].elements)
         let width = Self.lastCount + Self.sumCount
-        var past = graph.repeated(graph(.multiply, visible, 0), each: width, times: 1)
+        var past = graph.repeated(graph(.multiply, graph.part(wholes, 0..<1), 0), each: width, times: 1)
         let numbers = (0..<layers).map { layer in
             let own = layer..<layer + 1
             let first = graph(

@@ -4,7 +4,7 @@ import Glibc
 
 /// A shower as standard normal numbers, by three steps of ``PartQuantiles``: the visible energy given the particle's, each
 /// layer given the visible energy, each cell given its layer. The numbers of the first two steps come first. They are
-/// decorrelated, or else a ``LayerChain`` draws them.
+/// decorrelated, or else ``LayerChain``s draw them.
 ///
 /// Independent normal numbers therefore already make showers with the right profiles, spectrum and share of empty cells. A
 /// network only learns how the numbers depend on each other.
@@ -17,15 +17,24 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     /// For each knot of `total`, Cholesky's factor of the covariance of the first numbers: `[knots, 1 + layers, 1 + layers]`.
     private let factors: Packed<Float>?
     /// Nil if there are `factors`.
-    private let chain: LayerChain?
+    private let chains: Chains?
+
+    /// Both know the particle's energy and the other conditions, and that of the layers the visible energy too.
+    private struct Chains: Sendable, Equatable, Codable {
+        /// Nil without other conditions: the number of the visible energy is then standard normal.
+        let visible: LayerChain?
+        let layers: LayerChain
+    }
 
     /// The covariance is drawn towards the identity as much as by this many showers.
     private static let priorCount = 5.0
 
     /// Learns from showers, and the energies of their particles. Some cell must be above 0, and all energies.
+    ///
+    /// With `others`, the standardised numbers of each shower's further conditions, it ``drawsLayers``.
     init(
         _ showers: [[Float]], energies: [Float], cellCounts: [Int], ringCounts: [Int], least: Float,
-        drawsLayers: Bool = false
+        others: [[Float]]? = nil
     ) {
         (self.cellCounts, self.ringCounts, self.least) = (cellCounts, ringCounts, least)
         let ranges = cellCounts.consecutiveRanges
@@ -70,17 +79,22 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
             return Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
         }
         let places = energies.map { total.knots.place(max($0, least)) }
-        factors = drawsLayers ? nil : Packed(Self.factors(rows, at: places, total.knots))
-        chain =
-            !drawsLayers
-            ? nil
-            : LayerChain(
-                rows.indices.filter { totals[$0] > 0 }.map {
-                    let limits = layers.curves(ofGroups: ranges.indices, whole: totals[$0]).map(\.limit)
-                    let whole = LayerChain.Whole(
-                        energy: total.knots.standard(energies[$0]), visible: rows[$0][0], limits: limits)
-                    return (whole, Array(rows[$0][1...]))
-                })
+        factors = others == nil ? Packed(Self.factors(rows, at: places, total.knots)) : nil
+        chains = others.map { others in
+            let known = zip(energies, others).map { [total.knots.standard($0)] + $1 }
+            let ofVisible = rows.indices.map { shower -> (LayerChain.Whole, [Float]) in
+                let limit = total.curve(ofGroup: 0, whole: energies[shower]).limit
+                return (LayerChain.Whole(known: known[shower], limits: [limit]), [rows[shower][0]])
+            }
+            let ofLayers = rows.indices.filter { totals[$0] > 0 }.map { shower -> (LayerChain.Whole, [Float]) in
+                let limits = layers.curves(ofGroups: ranges.indices, whole: totals[shower]).map(\.limit)
+                return (
+                    LayerChain.Whole(known: known[shower] + [rows[shower][0]], limits: limits),
+                    Array(rows[shower][1...])
+                )
+            }
+            return Chains(visible: others[0].isEmpty ? nil : LayerChain(ofVisible), layers: LayerChain(ofLayers))
+        }
     }
 
     /// For benchmarks: those of a shower with equal cells in these layers, angles and rings.
@@ -126,7 +140,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
             ? [cellCounts.count, cells / rings, rings] : nil
     }
 
-    var drawsLayers: Bool { chain != nil }
+    var drawsLayers: Bool { chains != nil }
 
     private func factor(at energy: Float) -> [Float]? {
         guard let factors else { return nil }
@@ -142,12 +156,15 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     }
 
     /// False in a damaged file.
-    func fits(width: Int) -> Bool {
+    func fits(width: Int, conditionCount: Int) -> Bool {
         cellCounts.count == ringCounts.count
             && zip(cellCounts, ringCounts).allSatisfy { 1...width ~= $0 && 1...$0 ~= $1 && $0.isMultiple(of: $1) }
             && self.width == width && least > 0 && total.fits(groups: 1) && layers.fits(groups: cellCounts.count)
             && cells.fits(groups: ringCounts.reduce(0, +))
-            && chain.map { $0.fits(layers: cellCounts.count) && grid != nil && factors == nil }
+            && chains.map {
+                $0.layers.fits(layers: cellCounts.count, knownCount: conditionCount + 1)
+                    && $0.visible?.fits(layers: 1, knownCount: conditionCount) ?? true && grid != nil && factors == nil
+            }
                 ?? (factors?.numbers.count == total.knots.count * order * order)
     }
 }
@@ -235,12 +252,12 @@ extension ShowerQuantiles {
     }
 
     /// The first numbers of a shower for as many standard normal ones. Traps: unless it ``drawsLayers``.
-    func drawn(_ noise: [Float], energy: Float) -> [Float] {
-        guard let chain else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
-        let curves = layers.curves(ofGroups: cellCounts.indices, whole: visibleEnergy(noise[0], energy: energy))
-        let whole = LayerChain.Whole(
-            energy: total.knots.standard(energy), visible: noise[0], limits: curves.map(\.limit))
-        return [noise[0]] + chain.numbers(noise[1...], whole)
+    func drawn(_ noise: [Float], energy: Float, others: ArraySlice<Float>) -> [Float] {
+        guard let chains else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
+        let (known, limit) = ([total.knots.standard(energy)] + others, total.curve(ofGroup: 0, whole: energy).limit)
+        let first = chains.visible?.numbers(noise[..<1], .init(known: known, limits: [limit])) ?? [noise[0]]
+        let curves = layers.curves(ofGroups: cellCounts.indices, whole: visibleEnergy(first[0], energy: energy))
+        return first + chains.layers.numbers(noise[1...], .init(known: known + first, limits: curves.map(\.limit)))
     }
 
     private func visibleEnergy(_ z: Float, energy: Float) -> Float {
@@ -308,15 +325,21 @@ extension ShowerQuantiles {
             energies: sums, limits: cells.limits(wholes: sums, owners: owners, &graph), least: least, &graph)
     }
 
-    func drawn(_ noise: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph)
-        -> StudentGraph.Value
-    {
-        guard let chain else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
-        let first = graph.part(noise, 0..<1)
+    func drawn(
+        _ noise: StudentGraph.Value, energy: StudentGraph.Value, others: StudentGraph.Value?,
+        _ graph: inout StudentGraph
+    ) -> StudentGraph.Value {
+        guard let chains else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
+        var (known, first) = (total.knots.standard(energy, &graph), graph.part(noise, 0..<1))
+        if let others { known = graph.joined([known, others]) }
+        if let chain = chains.visible {
+            first = chain.numbers(
+                first, known: known, limits: total.limits(wholes: energy, owners: [0], &graph), &graph)
+        }
         let limits = layers.limits(
             wholes: visibleEnergy(first, energy: energy, &graph), owners: cellCounts.map { _ in 0 }, &graph)
-        let standard = total.knots.standard(energy, &graph)
-        let own = chain.numbers(graph.part(noise, 1..<order), energy: standard, visible: first, limits: limits, &graph)
+        let own = chains.layers.numbers(
+            graph.part(noise, 1..<order), known: graph.joined([known, first]), limits: limits, &graph)
         return graph.joined([first, own])
     }
 

@@ -39,7 +39,9 @@ extension StudentGraph {
                 if call == 0 {
                     let first = part(noise, made..<transform.width)
                     let energy = converted(part(conditions, 0..<1), toFloat64: false)
-                    drawn = quantiles.drawn(chosen(self(.isFinite, first), first, constant(0)), energy: energy, &self)
+                    let others = given.count > 1 ? part(given, 1..<given.count) : nil
+                    drawn = quantiles.drawn(
+                        chosen(self(.isFinite, first), first, constant(0)), energy: energy, others: others, &self)
                     known = drawn.map { joined([given, quantiles.layerNumbers($0, energy: energy, &self)]) }
                 }
                 noise = part(noise, 0..<made)

@@ -64,7 +64,7 @@ package final class DistillationStage: TrainingStage {
         owner: Owner? = nil
     ) {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)
-        (self.observables, shares) = (observables, GradientShares(configuration))
+        (self.observables, shares) = (observables, GradientShares(configuration, observables: observables))
         (self.images, self.classes, self.seed) = (images, classes, seed)
         goal = .studentUpdates(
             count: configuration.studentUpdates, ratio: configuration.ratio.first,
