@@ -25,7 +25,7 @@ extension ArrayTransform {
     private func drawn(for example: Int, _ conditions: [Double], seed: UInt64, sigmaData: Float) -> [Float] {
         guard networkPlaces.count < width else { return [] }
         let noise = RandomStream(seed: seed, purpose: .evaluationNoise).normal(
-            Shape(1, width), step: 0, firstSample: example)
+            Shape(1, noiseCount), step: 0, firstSample: example)
         return drawn(Array(noise.elements[networkPlaces.count...]), conditions: conditions, sigmaData: sigmaData)
     }
 

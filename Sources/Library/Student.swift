@@ -79,7 +79,7 @@ public struct Student: Sendable {
     public var exampleSizes: [Int]? { transform?.sizes }
 
     /// The normal numbers that an exported student takes for each call.
-    package var noiseCount: Int { transform?.width ?? network.denoiser.shape(1).count }
+    package var noiseCount: Int { transform?.noiseCount ?? network.denoiser.shape(1).count }
 
     /// One of the numbers of an example, or of its conditions.
     public struct Column: Sendable, Equatable {

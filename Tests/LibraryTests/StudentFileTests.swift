@@ -133,8 +133,7 @@ import Testing
         compiler.executableURL = URL(filePath: "/usr/bin/env")
         compiler.arguments =
             ["cc", "-std=c99", "-O1", "-Wall", "-Wextra", "-pedantic", "-Werror", "-shared", "-fPIC"]
-            + names.map { "\($0).c" } + ["-lm", "-o", "students.so"]
-        compiler.currentDirectoryURL = URL(filePath: folder.path)
+            + names.map { "\(folder.path)/\($0).c" } + ["-lm", "-o", folder.path + "/students.so"]
         try compiler.run()
         compiler.waitUntilExit()
         try #require(compiler.terminationStatus == 0)

@@ -118,7 +118,7 @@ struct RingNetworkTests {
             conditions: showers.indices.map { [500, Float($0 % 2)] }, drawsLayers: true)
         let drawn = (2000..<4000).map { seed -> [Float] in
             let first = transform.drawn(
-                Self.normal(6, seed: UInt64(seed)), conditions: [500, Double(seed % 2)], sigmaData: 0.5)
+                Self.normal(18, seed: UInt64(seed)), conditions: [500, Double(seed % 2)], sigmaData: 0.5)
             return transform.decoded(
                 floats: first + [0, 0, 0, 0, 0], conditions: [500, Float(seed % 2)], sigmaData: 0.5)
         }
@@ -133,8 +133,27 @@ struct RingNetworkTests {
         }
         let (real, own) = (figures(showers), figures(drawn))
         #expect(real[2] - real[0] > 1 && [0, 2].allSatisfy { abs(real[$0] - own[$0]) < 0.12 }, "\(own), not \(real)")
-        // A normal distribution cannot give both certain hits and faint ones. With a covariance alone, the two are equal.
-        #expect(own[3] - own[1] > 0.45, "\(own)")
+        // The data have 0 and 1. With a covariance alone, the two are equal.
+        #expect(own[3] - own[1] > 0.8, "\(own)")
+    }
+
+    @Test("A drawn layer can have two modes, and one that is never hit stays empty")
+    func twoModes() throws {
+        let showers = (0..<2000).map { number -> [Float] in
+            let z = Self.normal(2, seed: UInt64(number))
+            return [(number % 3 == 0 ? 20 : 2) * exp(0.15 * z[0]), 0, 1000 * exp(0.2 * z[1])]
+        }
+        let transform = try ArrayTransform(
+            .quantiles, sizes: [3], detector: .init(parts: [1, 1, 1]), examples: showers,
+            conditions: showers.map { _ in [500] }, drawsLayers: true)
+        let drawn = (2000..<5000).map { seed -> [Float] in
+            let first = transform.drawn(Self.normal(12, seed: UInt64(seed)), conditions: [500], sigmaData: 0.5)
+            return transform.decoded(floats: first + [0, 0, 0], conditions: [500], sigmaData: 0.5)
+        }
+        // Chance moves the count of a mode by 26.
+        #expect(abs(drawn.count { $0[0] > 11 } - 1000) < 120)
+        #expect(drawn.count { 4...11 ~= $0[0] } < 60)
+        #expect(drawn.count { $0[1] > 0 } == 0)
     }
 
     @Test("The observables of a layer are those of the shower that people get")

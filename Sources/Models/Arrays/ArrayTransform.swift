@@ -99,6 +99,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// The numbers of an example, and the places of those that a network makes. The others are drawn.
     package var width: Int { values.means.count }
     package var networkPlaces: Range<Int> { (layerQuantiles?.order ?? 0)..<width }
+    /// The standard normal numbers for a call of the student: the network's, then those for the drawn numbers.
+    package var noiseCount: Int { networkPlaces.count + LayerChain.noiseCount * networkPlaces.lowerBound }
     /// How many numbers are known about an example, how many they are with one for each class, and how many a network reads.
     package var conditionCount: Int { conditionColumns?.count ?? encodedCount }
     private var encodedCount: Int { conditions.means.count }
@@ -280,7 +282,7 @@ extension ArrayTransform {
 // MARK: - From a network to the data
 
 extension ArrayTransform {
-    /// The numbers before the ``networkPlaces``, for as many standard normal ones.
+    /// The numbers before the ``networkPlaces``, for the noise after the network's.
     package func drawn(_ noise: [Float], conditions: [Double], sigmaData: Float) -> [Float] {
         layerQuantiles?.drawn(noise, energy: Float(conditions[0]), others: encoded(conditions: conditions)[1...]).map {
             $0 * sigmaData

@@ -14,6 +14,14 @@ package enum LayerNumbers {
     /// Those of a shower with these layers, angles and rings.
     package static func count(in grid: [Int]) -> Int { grid[0] * count(rings: grid[2]) }
 
+    static let depthCount = 3
+
+    /// What tells a network the layer. A shower changes fastest in the first ones.
+    static func depth(_ layer: Int, of count: Int) -> [Float] {
+        let place = Float(layer)
+        return [3.4 * (place + 0.5) / Float(count) - 1.7, 2 * exp(-place / 4), 2 * exp(-place)]
+    }
+
     /// `limits` are `[layers, rings]`.
     static func numbers(energies: [Float], limits: [Float], least: Float) -> [Float] {
         let (rings, total) = (limits.count / energies.count, max(least, energies.reduce(0, +)))

@@ -1,7 +1,6 @@
 import DMDDiffusion
 import DMDKernels
 import DMDTensors
-import Glibc
 
 /// A network for showers in round layers: `network.type: rings`. It makes the cells, given the energy of each layer.
 ///
@@ -30,9 +29,6 @@ struct RingNetwork: Backbone {
     private let depthMean: LinearLayer
     private let anglePositions: Int?
     private let offset: LinearLayer, gain: LinearLayer
-
-    /// The features of a layer's depth.
-    private static let depthCount = 3
 
     private struct Block {
         private let mix: ConvolutionLayer, modulation: LinearLayer, norm: NormalizationLayer, output: ConvolutionLayer
@@ -71,7 +67,7 @@ struct RingNetwork: Backbone {
         func ringPlaces(rows: Int, of width: Int) -> [Int?] {
             (0..<rows * lanes).map { $0 % lanes < rings ? $0 / lanes * width + $0 % lanes : nil }
         }
-        let (pixels, known) = (layers * angles, LayerNumbers.count(rings: rings) + Self.depthCount)
+        let (pixels, known) = (layers * angles, LayerNumbers.count(rings: rings) + LayerNumbers.depthCount)
         padded = Selection(ringPlaces(rows: pixels, of: rings), of: pixels * rings)
         limits = Selection(ringPlaces(rows: layers, of: known), of: layers * known)
         cells = Selection((0..<pixels * rings).map { $0 / rings * lanes + $0 % rings }, of: pixels * lanes)
@@ -102,10 +98,7 @@ struct RingNetwork: Backbone {
     /// The text has a row for each layer: its ``LayerNumbers``, then its depth.
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         let count = LayerNumbers.count(rings: rings)
-        let depths = (0..<layers).map { layer in
-            let place = Float(layer)
-            return [3.4 * (place + 0.5) / Float(layers) - 1.7, 2 * exp(-place / 4), 2 * exp(-place)]
-        }
+        let depths = (0..<layers).map { LayerNumbers.depth($0, of: layers) }
         var rows: [Float] = []
         for numbers in condition.numbers {
             let own =
@@ -119,7 +112,7 @@ struct RingNetwork: Backbone {
             labels: condition.labels, numbers: condition.numbers.map { Array($0.dropLast(layers * count)) })
         return Embedding(
             map(slowWaves(noiseLevels.map { $0 * timeScale }, channels: channels), whole, weights),
-            text: Variable(Tensor(rows, Shape(condition.count, layers, 1, count + Self.depthCount))))
+            text: Variable(Tensor(rows, Shape(condition.count, layers, 1, count + LayerNumbers.depthCount))))
     }
 
     func callAsFunction(

@@ -4,7 +4,7 @@ import Glibc
 
 /// A shower as standard normal numbers, by three steps of ``PartQuantiles``: the visible energy given the particle's, each
 /// layer given the visible energy, each cell given its layer. The numbers of the first two steps come first. They are
-/// decorrelated, or else ``LayerChain``s draw them.
+/// decorrelated. Or else ``LayerChain``s draw them, and the layers are ``LayerRoots``.
 ///
 /// Independent normal numbers therefore already make showers with the right profiles, spectrum and share of empty cells. A
 /// network only learns how the numbers depend on each other.
@@ -13,10 +13,11 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     private let cellCounts: [Int], ringCounts: [Int]
     /// The smallest energy of a cell in the data.
     let least: Float
-    private let total: PartQuantiles, layers: PartQuantiles, cells: PartQuantiles
+    private let total: PartQuantiles, cells: PartQuantiles
+    private let layers: PartQuantiles?
     /// For each knot of `total`, Cholesky's factor of the covariance of the first numbers: `[knots, 1 + layers, 1 + layers]`.
     private let factors: Packed<Float>?
-    /// Nil if there are `factors`.
+    /// Nil if there are `layers` and `factors`.
     private let chains: Chains?
 
     /// Both know the particle's energy and the other conditions, and that of the layers the visible energy too.
@@ -24,6 +25,22 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
         /// Nil without other conditions: the number of the visible energy is then standard normal.
         let visible: LayerChain?
         let layers: LayerChain
+        let roots: LayerRoots
+
+        /// `sums` are the energies of each shower's layers, and `z` the numbers of the visible energies.
+        init(_ sums: [[Float]], z: [Float], _ wholes: [LayerChain.Whole], least: Float) {
+            let seen = sums.indices.filter { sums[$0].contains { $0 > 0 } }
+            let roots = LayerRoots(seen.map { sums[$0] }, least: least)
+            visible = wholes[0].known.count > 1 ? LayerChain(zip(wholes, z).map { ($0, [$1]) }) : nil
+            layers = LayerChain(
+                seen.map { shower in
+                    let limits = roots.limits(visible: sums[shower].reduce(0, +))
+                    return (
+                        .init(known: wholes[shower].known + [z[shower]], limits: limits), roots.numbers(sums[shower])
+                    )
+                })
+            self.roots = roots
+        }
     }
 
     /// The covariance is drawn towards the identity as much as by this many showers.
@@ -63,9 +80,12 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
         let total = PartQuantiles(groups: 1, wholes: range(energies), least: least) { _ in
             observe(energies, divides: false) { shower, _ in totals[shower] }
         }
-        let layers = PartQuantiles(groups: ranges.count, wholes: range(totals), least: least) { layer in
-            observe(totals) { shower, _ in sums[shower][layer] }
-        }
+        let layers =
+            others != nil
+            ? nil
+            : PartQuantiles(groups: ranges.count, wholes: range(totals), least: least) { layer in
+                observe(totals) { shower, _ in sums[shower][layer] }
+            }
         let rings = ringCounts.enumerated().flatMap { layer, count in (0..<count).map { (layer, $0) } }
         cells = PartQuantiles(groups: rings.count, wholes: range(sums.joined()), least: least) { group in
             let (layer, ring) = rings[group]
@@ -81,19 +101,11 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
         let places = energies.map { total.knots.place(max($0, least)) }
         factors = others == nil ? Packed(Self.factors(rows, at: places, total.knots)) : nil
         chains = others.map { others in
-            let known = zip(energies, others).map { [total.knots.standard($0)] + $1 }
-            let ofVisible = rows.indices.map { shower -> (LayerChain.Whole, [Float]) in
-                let limit = total.curve(ofGroup: 0, whole: energies[shower]).limit
-                return (LayerChain.Whole(known: known[shower], limits: [limit]), [rows[shower][0]])
+            let wholes = zip(energies, others).map {
+                LayerChain.Whole(
+                    known: [total.knots.standard($0)] + $1, limits: [total.curve(ofGroup: 0, whole: $0).limit])
             }
-            let ofLayers = rows.indices.filter { totals[$0] > 0 }.map { shower -> (LayerChain.Whole, [Float]) in
-                let limits = layers.curves(ofGroups: ranges.indices, whole: totals[shower]).map(\.limit)
-                return (
-                    LayerChain.Whole(known: known[shower] + [rows[shower][0]], limits: limits),
-                    Array(rows[shower][1...])
-                )
-            }
-            return Chains(visible: others[0].isEmpty ? nil : LayerChain(ofVisible), layers: LayerChain(ofLayers))
+            return Chains(sums, z: rows.map { $0[0] }, wholes, least: least)
         }
     }
 
@@ -157,15 +169,19 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
 
     /// False in a damaged file.
     func fits(width: Int, conditionCount: Int) -> Bool {
-        cellCounts.count == ringCounts.count
-            && zip(cellCounts, ringCounts).allSatisfy { 1...width ~= $0 && 1...$0 ~= $1 && $0.isMultiple(of: $1) }
-            && self.width == width && least > 0 && total.fits(groups: 1) && layers.fits(groups: cellCounts.count)
-            && cells.fits(groups: ringCounts.reduce(0, +))
-            && chains.map {
-                $0.layers.fits(layers: cellCounts.count, knownCount: conditionCount + 1)
-                    && $0.visible?.fits(layers: 1, knownCount: conditionCount) ?? true && grid != nil && factors == nil
+        let layersFit =
+            if let chains {
+                chains.layers.fits(layers: cellCounts.count, knownCount: conditionCount + 1)
+                    && chains.visible?.fits(layers: 1, knownCount: conditionCount) != false
+                    && chains.roots.fits(layers: cellCounts.count) && factors == nil && layers == nil
+            } else {
+                layers?.fits(groups: cellCounts.count) == true
             }
-                ?? (factors?.numbers.count == total.knots.count * order * order)
+        return layersFit && cellCounts.count == ringCounts.count
+            && zip(cellCounts, ringCounts).allSatisfy { 1...width ~= $0 && 1...$0 ~= $1 && $0.isMultiple(of: $1) }
+            && self.width == width && least > 0 && total.fits(groups: 1)
+            && cells.fits(groups: ringCounts.reduce(0, +))
+            && (drawsLayers ? grid != nil : factors?.numbers.count == total.knots.count * order * order)
     }
 }
 
@@ -178,6 +194,7 @@ extension ShowerQuantiles {
         let sums = ranges.map { shower[$0].reduce(0, +) }
         let noise = Self.noise(count: width, sums: sums, energy: energy)
         var numbers = Self.firstNumbers(sums, energy: energy, noise, total, layers, least: least)
+        numbers += chains?.roots.numbers(sums) ?? []
         if let factor = factor(at: energy) {
             for i in 0..<order {
                 numbers[i] =
@@ -200,15 +217,14 @@ extension ShowerQuantiles {
         return RandomStream(seed: seed, purpose: .latentNoise).normal(Shape(1, count), step: 0, firstSample: 0).elements
     }
 
-    /// Those of the visible energy and of the layers, still correlated.
+    /// Those of the visible energy and, with their quantiles, of the layers, still correlated.
     private static func firstNumbers(
-        _ sums: [Float], energy: Float, _ noise: [Float], _ total: PartQuantiles, _ layers: PartQuantiles, least: Float
+        _ sums: [Float], energy: Float, _ noise: [Float], _ total: PartQuantiles, _ layers: PartQuantiles?, least: Float
     ) -> [Float] {
         let visible = sums.reduce(0, +)
+        let curves = layers?.curves(ofGroups: sums.indices, whole: visible) ?? []
         return [z(visible, of: energy, total.curve(ofGroup: 0, whole: energy), least, noise: noise[0], divides: false)]
-            + sums.indices.map {
-                z(sums[$0], of: visible, layers.curve(ofGroup: $0, whole: visible), least, noise: noise[1 + $0])
-            }
+            + curves.enumerated().map { z(sums[$0], of: visible, $1, least, noise: noise[1 + $0]) }
     }
 
     /// `divides` is true if the parts add up to the whole.
@@ -251,13 +267,14 @@ extension ShowerQuantiles {
         return LayerNumbers.numbers(energies: sums, limits: limits, least: least)
     }
 
-    /// The first numbers of a shower for as many standard normal ones. Traps: unless it ``drawsLayers``.
+    /// The first numbers of a shower for standard normal noise, `[order, LayerChain.noiseCount]`. Traps: unless it ``drawsLayers``.
     func drawn(_ noise: [Float], energy: Float, others: ArraySlice<Float>) -> [Float] {
         guard let chains else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
         let (known, limit) = ([total.knots.standard(energy)] + others, total.curve(ofGroup: 0, whole: energy).limit)
-        let first = chains.visible?.numbers(noise[..<1], .init(known: known, limits: [limit])) ?? [noise[0]]
-        let curves = layers.curves(ofGroups: cellCounts.indices, whole: visibleEnergy(first[0], energy: energy))
-        return first + chains.layers.numbers(noise[1...], .init(known: known + first, limits: curves.map(\.limit)))
+        let first = chains.visible?.numbers(noise, .init(known: known, limits: [limit])) ?? [noise[0]]
+        let limits = chains.roots.limits(visible: visibleEnergy(first[0], energy: energy))
+        return first
+            + chains.layers.numbers(Array(noise[LayerChain.noiseCount...]), .init(known: known + first, limits: limits))
     }
 
     private func visibleEnergy(_ z: Float, energy: Float) -> Float {
@@ -271,13 +288,13 @@ extension ShowerQuantiles {
                 (0..<order).map { i in (0...i).reduce(0) { $0 + factor[i * order + $1] * numbers[$1] } }
             } ?? Array(numbers[..<order])
         let visible = visibleEnergy(first[0], energy: energy)
-        return divided(visible, first[1...], layers.curves(ofGroups: cellCounts.indices, whole: visible))
+        if let chains, visible > 0 { return filled(visible, chains.roots.energies(first[1...], visible: visible)) }
+        return divided(visible, first[1...], layers?.curves(ofGroups: cellCounts.indices, whole: visible) ?? [])
     }
 
     /// The parts of a whole, scaled so that they add up to it. The curves take turns.
     ///
-    /// If all parts would be empty, the one that is nearest to its limit is not. Parts that the scaling takes below the least
-    /// energy give theirs to the others.
+    /// If all parts would be empty, the one that is nearest to its limit is not.
     func divided(_ whole: Float, _ z: ArraySlice<Float>, _ curves: [PartQuantiles.Curve]) -> [Float] {
         var parts = [Float](repeating: 0, count: z.count)
         guard whole > 0 else { return parts }
@@ -294,6 +311,12 @@ extension ShowerQuantiles {
                 parts[place - z.startIndex] = least * exp(curve.level(at: z[place]) * span)
             }
         }
+        return filled(whole, parts)
+    }
+
+    /// Scales parts so that they add up to a whole. Those that fall below the least energy give theirs to the others.
+    private func filled(_ whole: Float, _ unscaled: consuming [Float]) -> [Float] {
+        var parts = consume unscaled
         func fill() {
             let factor = whole / parts.reduce(0, +)
             for place in parts.indices { parts[place] *= factor }
@@ -313,14 +336,17 @@ extension ShowerQuantiles {
         let groups = zip(ringCounts.consecutiveRanges, cellCounts).flatMap { rings, count in
             (0..<count).map { rings.lowerBound + $0 % rings.count }
         }
-        return divided(sums, graph.part(numbers, order..<width), cells, groups: groups, counts: cellCounts, &graph)
+        let owners = Self.owners(cellCounts)
+        let found = cells.energies(
+            graph.part(numbers, order..<width), groups: groups, wholes: sums, owners: owners, &graph)
+        return divided(sums, found, counts: cellCounts, &graph)
     }
 
     func layerNumbers(
         _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
         let sums = layerEnergies(numbers, energy: energy, &graph)
-        let owners = ringCounts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
+        let owners = Self.owners(ringCounts)
         return LayerNumbers.numbers(
             energies: sums, limits: cells.limits(wholes: sums, owners: owners, &graph), least: least, &graph)
     }
@@ -334,12 +360,12 @@ extension ShowerQuantiles {
         if let others { known = graph.joined([known, others]) }
         if let chain = chains.visible {
             first = chain.numbers(
-                first, known: known, limits: total.limits(wholes: energy, owners: [0], &graph), &graph)
+                noise, known: known, limits: total.limits(wholes: energy, owners: [0], &graph), &graph)
         }
-        let limits = layers.limits(
-            wholes: visibleEnergy(first, energy: energy, &graph), owners: cellCounts.map { _ in 0 }, &graph)
+        let limits = chains.roots.limits(visible: visibleEnergy(first, energy: energy, &graph), &graph)
         let own = chains.layers.numbers(
-            graph.part(noise, 1..<order), known: graph.joined([known, first]), limits: limits, &graph)
+            graph.part(noise, LayerChain.noiseCount..<noise.count), known: graph.joined([known, first]), limits: limits,
+            &graph)
         return graph.joined([first, own])
     }
 
@@ -365,18 +391,27 @@ extension ShowerQuantiles {
                 length: order)
         }
         let visible = visibleEnergy(graph.part(first, 0..<1), energy: energy, &graph)
-        return divided(
-            visible, graph.part(first, 1..<order), layers, groups: Array(cellCounts.indices),
-            counts: [cellCounts.count], &graph)
+        let (z, counts) = (graph.part(first, 1..<order), [cellCounts.count])
+        let found =
+            chains?.roots.energies(z, visible: visible, &graph)
+            ?? layers?.energies(
+                z, groups: Array(cellCounts.indices), wholes: visible, owners: Self.owners(counts), &graph)
+        guard let found else { preconditionFailure("ShowerQuantiles: neither roots nor quantiles of the layers") }
+        return divided(visible, found, counts: counts, &graph)
+    }
+
+    /// The whole of each part, if the wholes have so many parts.
+    private static func owners(_ counts: [Int]) -> [Int] {
+        counts.enumerated().flatMap { repeatElement($0, count: $1) }
     }
 
     /// `counts` has the number of parts in each whole.
     private func divided(
-        _ wholes: StudentGraph.Value, _ z: StudentGraph.Value, _ quantiles: PartQuantiles, groups: [Int], counts: [Int],
+        _ wholes: StudentGraph.Value, _ found: (margins: StudentGraph.Value, energies: StudentGraph.Value),
+        counts: [Int],
         _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
-        let owners = counts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
-        let (margins, energies) = quantiles.energies(z, groups: groups, wholes: wholes, owners: owners, &graph)
+        let owners = Self.owners(counts)
         /// Keeps the parts whose key reaches the limit, or else the largest of their whole, and scales them.
         func filled(_ parts: StudentGraph.Value, keys: StudentGraph.Value, limit: Float) -> StudentGraph.Value {
             let limits = graph(.minimum, graph.reduced(.maximum, keys, lengths: counts), limit)
@@ -384,7 +419,7 @@ extension ShowerQuantiles {
             let sums = graph(.maximum, graph.reduced(.sum, kept, lengths: counts), .leastNormalMagnitude)
             return graph(.multiply, kept, graph.picked(graph(.divide, wholes, sums), owners))
         }
-        let parts = filled(energies, keys: margins, limit: 0)
+        let parts = filled(found.energies, keys: found.margins, limit: 0)
         return filled(parts, keys: parts, limit: least)
     }
 }

@@ -16,7 +16,7 @@ extension StudentGraph {
         guard network.backbone == .mlp || network.backbone.family.readsArrays else { return nil }
         self.init()
         let denoiser = Denoiser(network)
-        let noiseCount = sigmas.count * transform.width
+        let noiseCount = sigmas.count * transform.noiseCount
         let input = mesh.map { _ in self.input("input", count: noiseCount + Par04Mesh.conditionCount) }
         let needsFloat64 = transform.needsFloat64
         let given =
@@ -32,12 +32,12 @@ extension StudentGraph {
         var examples: Value?, drawn: Value?
         for (call, sigma) in sigmas.enumerated() {
             var noise =
-                input.map { part($0, call * transform.width..<(call + 1) * transform.width) }
-                ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.width)
+                input.map { part($0, call * transform.noiseCount..<(call + 1) * transform.noiseCount) }
+                ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.noiseCount)
             if let quantiles = transform.layerQuantiles, let given = known {
                 let made = transform.networkPlaces.count
                 if call == 0 {
-                    let first = part(noise, made..<transform.width)
+                    let first = part(noise, made..<transform.noiseCount)
                     let energy = converted(part(conditions, 0..<1), toFloat64: false)
                     let others = given.count > 1 ? part(given, 1..<given.count) : nil
                     drawn = quantiles.drawn(
