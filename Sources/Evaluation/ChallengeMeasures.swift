@@ -122,7 +122,7 @@ package struct Histogram: Sendable, Equatable {
     package let edges: [Double]
     package private(set) var counts: [Int]
 
-    package init(_ values: some Sequence<Float>, edges: [Double]) {
+    package init(_ values: [Float], edges: [Double]) {
         (self.edges, counts) = (edges, edges.dropFirst().map { _ in 0 })
         for value in values.lazy.map(Double.init) where value >= edges[0] && value <= edges[counts.count] {
             var (low, high) = (0, counts.count)

@@ -101,7 +101,7 @@ package enum TwoSampleClassifier {
         }
 
         private func logits(_ rows: [[Float]], _ weights: BoundWeights) -> Variable {
-            let input = Variable(Tensor(Array(rows.joined()), Shape(rows.count, rows[0].count)))
+            let input = Variable(Tensor(rows.flatMap(\.self), Shape(rows.count, rows[0].count)))
             return layers[2](silu(layers[1](silu(layers[0](input, weights)), weights)), weights)
         }
 

@@ -1,7 +1,7 @@
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
-package import DMDDiffusion
+import DMDDiffusion
 import DMDEvaluation
 import DMDKernels
 import DMDModels
@@ -22,15 +22,15 @@ extension Pace {
     ///
     /// A thread stands for each rank of this machine, as far as memory allows: cores share caches, hyper-threads also arithmetic,
     /// and each step waits for the slowest. Sums between ranks are not measured but forecast, for a link of 10 Gbit/s.
-    package init(measuring run: RunConfiguration, _ observables: any ExampleObservables, secondsEach: Double) throws {
+    package init(measuring run: RunConfiguration, _ sample: DataSample, secondsEach: Double) throws {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
         let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
         let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: 0)
         let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
-        self = try InProcessCommunicator.run(rankCount: threads) {
+        self = try InProcessCommunicator.run(rankCount: threads) { [observables = sample.observables] in
             try Pace(run, observables, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
         }[0]
-        let data = try DataForecast(run)
+        let data = try DataForecast(run, preparation: sample.preparation)
         let pairs = StagePlan(run).contains(.pairs) ? run.distil.pairs * run.pairSampler.networkCalls : 0
         fixed =
             Self.startAndEndSeconds + data.preparationSeconds / Double(run.launch.ranks) + data.comparisonSeconds

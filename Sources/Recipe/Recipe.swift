@@ -71,12 +71,12 @@ package struct Recipe {
         try reload()
 
         let examples = try run.kind.open()
-        let (sample, observables) = try run.kind.sample(
+        let sample = try run.kind.sample(
             of: examples, count: min(2000, max(100, (1 << 21) / shape.count)))
-        guard !sample.isEmpty else {
+        guard !sample.examples.isEmpty else {
             throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
         }
-        let (spectrum, weightCount) = (Spectrum(of: sample), Denoiser(run.network).layout.parameterCount)
+        let (spectrum, weightCount) = (Spectrum(of: sample.examples), Denoiser(run.network).layout.parameterCount)
         apply { run in
             if run.kind.valuesAreBounded, !run.teacher.isGiven {
                 run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
@@ -87,9 +87,9 @@ package struct Recipe {
         apply { Rules.setRates(&$0, weightCount: weightCount) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 
-        // The run opens and surveys the data again, twice.
+        // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
-        pace = try Pace(measuring: run, observables, secondsEach: min(5, budget.seconds / 400))
+        pace = try Pace(measuring: run, sample, secondsEach: min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
         apply { [pace, budget, givenKeys] in
             Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)

@@ -280,11 +280,11 @@ extension ArrayData {
             row.reserveCapacity(width)
             for part in parts.indices {
                 let width = parts[part].width
-                for place in 0..<width {
-                    let number = parts[part].numbers[(example - first) * width + place]
-                    guard abs(number) <= ArrayData.largest else { throw fault(number, part, example, place) }
-                    row.append(number)
+                let numbers = parts[part].numbers[(example - first) * width..<(example - first + 1) * width]
+                if let place = numbers.firstIndex(where: { !(abs($0) <= ArrayData.largest) }) {
+                    throw fault(numbers[place], part, example, place - numbers.startIndex)
                 }
+                row += numbers
             }
             return row
         }

@@ -24,7 +24,7 @@ package struct DataForecast: Sendable {
     package init(evaluated: Int = 0) { self.evaluated = evaluated }
 
     /// Reads the data, and prepares some of them to see how long it takes. It writes nothing.
-    package init(_ configuration: RunConfiguration) throws {
+    package init(_ configuration: RunConfiguration, preparation: Preparation? = nil) throws {
         let kind = configuration.kind
         let examples = try kind.open()
         bytes = configuration.loadedDataBytes(of: examples)
@@ -39,7 +39,9 @@ package struct DataForecast: Sendable {
             decodingSeconds = Double(shown) * (monotonicSeconds() - start)
         }
         if kind.isPrepared {
-            preparationSeconds = try kind.preparation(of: examples).parts.reduce(0) { try $0 + Self.seconds($1) }
+            preparationSeconds = try (preparation ?? kind.preparation(of: examples)).parts.reduce(0) {
+                try $0 + Self.seconds($1)
+            }
         }
     }
 

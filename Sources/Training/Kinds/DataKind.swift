@@ -99,7 +99,7 @@ extension DataKind {
     package func sample(of examples: any ExampleSource, count: Int) -> DataSample {
         // Broken pictures are left out later too.
         let pixels = (0..<examples.count).spread(atMost: count).compactMap { try? examples.examples([$0]).pixels }
-        return (pixels, observables(of: examples, sample: []))
+        return (pixels, observables(of: examples, sample: []), nil)
     }
     package func heldOut(beside examples: any ExampleSource) -> (any ExampleSource)? { nil }
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
@@ -126,5 +126,6 @@ extension DataKind {
     }
 }
 
-/// Some examples in the networks' numbers, and observables that take as long as those of the run will.
-package typealias DataSample = (examples: [[Float]], observables: any ExampleObservables)
+/// Some examples in the networks' numbers, and observables that take as long as those of the run will. It has the run's
+/// preparation if they needed one, because learning a transform again takes seconds.
+package typealias DataSample = (examples: [[Float]], observables: any ExampleObservables, preparation: Preparation?)

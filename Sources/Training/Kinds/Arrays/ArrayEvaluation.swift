@@ -106,14 +106,6 @@ extension ArrayKind {
                 certificate: realExamples?.certificate(
                     of: examples, further: combinations?.differences(of: whole(rows)) ?? []))
         }
-        struct ShowerFigures: Codable {
-            let challenge: ChallengeFigures, strict: StrictFigures
-        }
-        func figures(_ showers: @autoclosure () -> ShowerComparison.Showers?) throws -> ShowerFigures? {
-            guard count >= ShowerComparison.fewestShowers, let comparison, let showers = showers() else { return nil }
-            return ShowerFigures(
-                challenge: try comparison.figures(of: showers), strict: comparison.strictFigures(of: showers))
-        }
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
             teacher: try ranks.test(0) {
@@ -131,11 +123,15 @@ extension ArrayKind {
                 try self.copies(among: [drawn.teacher, drawn.student], count: count, prepared, split)
             }
         )
-        let challenge = [
-            ("teacher", try ranks.test(0) { try figures(teacherShowers) }),
-            ("student", try ranks.test(1) { try figures(studentShowers) }),
-            ("other_data", try ranks.test(2) { try figures(comparison?.showers(learnt)) }),
-        ]
+        lazy var otherShowers = comparison?.showers(learnt)
+        let sets: [(name: String, showers: () -> ShowerComparison.Showers?)] =
+            calorimeter == nil || count < ShowerComparison.fewestShowers
+            ? [] : [("teacher", { teacherShowers }), ("student", { studentShowers }), ("other_data", { otherShowers })]
+        // The challenge's classifiers of one set take as long as the strict judges of all.
+        let challenge = try sets.enumerated().map { turn, set in
+            try ranks.test(turn) { try set.showers().flatMap { try comparison?.figures(of: $0) } }
+        }
+        let strict = sets.map { set in ranks.test(3) { set.showers().flatMap { comparison?.strictFigures(of: $0) } } }
         var result = ArrayResult(
             teacher: try tests.teacher.get(), student: try tests.student.get(),
             frechetDistanceOfData: try tests.others.get(), studentAgainstTeacher: try tests.both.get(),
@@ -144,11 +140,12 @@ extension ArrayKind {
                 .compactMap(\.self).joined(separator: " "))
         let copies = try tests.copies.get()
         (result.teacher.copies, result.student.copies) = (copies[0], copies[1])
-        let found = try challenge.compactMap { name, test in try test.get().map { (name, $0) } }
-        if !found.isEmpty {
-            let figures = Dictionary(uniqueKeysWithValues: found)
-            (result.challenge, result.strictJudges) = (figures.mapValues(\.challenge), figures.mapValues(\.strict))
+        func byName<Figures>(_ figures: [Figures?]) -> [String: Figures]? {
+            sets.isEmpty
+                ? nil : Dictionary(uniqueKeysWithValues: zip(sets.map(\.name), figures)).compactMapValues(\.self)
         }
+        result.challenge = byName(try challenge.map { try $0.get() })
+        result.strictJudges = byName(try strict.map { try $0.get() })
         guard stage.isLead else { return }
 
         if let comparison, let teacherShowers, let studentShowers {

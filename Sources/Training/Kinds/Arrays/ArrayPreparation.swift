@@ -24,15 +24,18 @@ extension ArrayKind {
     private var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
 
     package func preparation(of source: any ExampleSource) throws -> Preparation {
-        let training = { split(count: source.count).training }
         if let kept = source as? KeptArrays {
             let part = Preparation.Part(files: files(kept.prepared.transform, count: kept.count)) { _, _ in
                 throw kept.absence
             }
-            return Preparation([part]) { kept.prepared.only(training()) }
+            return Preparation([part]) { kept.prepared.only(split(count: kept.count).training) }
         }
         guard let arrays = (source as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(source)") }
         let (transform, notes) = try keptTransform(for: arrays).map { ($0, []) } ?? newTransform(for: arrays)
+        return preparation(of: arrays, by: transform, notes: notes)
+    }
+
+    private func preparation(of arrays: ArrayData, by transform: ArrayTransform, notes: [String]) -> Preparation {
         let files = files(transform, count: arrays.count)
         let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
         let part = Preparation.Part(files: files) { range, _ in
@@ -47,19 +50,21 @@ extension ArrayKind {
             }
             return .init(rows)
         }
-        return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) { prepared.only(training()) }
+        return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) {
+            prepared.only(split(count: arrays.count).training)
+        }
     }
 
     package func sample(of examples: any ExampleSource, count: Int) throws -> DataSample {
         guard let arrays = (examples as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(examples)") }
         let indices = Array(Self.slices(of: arrays, mostNumbers: count * arrays.valueFields.width))
-        let transform = try newTransform(for: arrays).0
+        let (transform, notes) = try newTransform(for: arrays)
         let rows = zip(indices, try arrays.rows(indices)).map {
             Array(
                 transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)[
                     transform.networkPlaces])
         }
-        return (rows, observables(transform))
+        return (rows, observables(transform), preparation(of: arrays, by: transform, notes: notes))
     }
 
     /// That of the showers for a network of type `rings`; nil for others.

@@ -165,7 +165,9 @@ struct ShowerComparison {
             neighbours: zip(showers, energies).map { [log10($1)] + observables.neighbours(cells: $0) },
             energies: energies,
             histograms: quantities.map { quantity in
-                guard let value = quantity.value else { return Histogram(showers.joined(), edges: quantity.edges) }
+                guard let value = quantity.value else {
+                    return Histogram(showers.flatMap { $0.filter { $0 > 0 } }, edges: quantity.edges)
+                }
                 return Histogram(zip(moments, energies).map { Float(value($0, $1)) }, edges: quantity.edges)
             })
     }
