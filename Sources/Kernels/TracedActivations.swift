@@ -58,14 +58,15 @@ extension TracedMemory.Value {
         broadcastInDim(shape, axes: shape.indices.filter { !axes.contains($0) })
     }
 
-    private func mean(over axes: [Int]) -> Self {
-        (reduce(.add, over: axes) * (1 / Float(axes.reduce(1) { $0 * shape[$1] }))).spread(shape, over: axes)
+    /// In the shape of this value. `then` is applied before that, once to each mean.
+    private func mean(over axes: [Int], then: (Self) -> Self = { $0 }) -> Self {
+        then(reduce(.add, over: axes) * (1 / Float(axes.reduce(1) { $0 * shape[$1] }))).spread(shape, over: axes)
     }
 
     /// (x - mean) rstd, and rstd = 1 / √(variance + ε), both in the shape of x. Without `centres` the mean counts as 0.
     func normalized(over axes: [Int], epsilon: Float, centres: Bool = true) -> (value: Self, rstd: Self) {
         let centred = centres ? self - mean(over: axes) : self
-        let rstd = ((centred * centred).mean(over: axes) + epsilon).rsqrt()
+        let rstd = (centred * centred).mean(over: axes) { ($0 + epsilon).rsqrt() }
         return (centred * rstd, rstd)
     }
 

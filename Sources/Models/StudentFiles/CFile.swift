@@ -453,6 +453,9 @@ private struct CFile {
             } \#(p)_weights;
 
             /* A linear layer: outputs = bias + weights inputs. Its weights begin with number `block` of the blocks of 128. */
+            #ifdef __GNUC__
+            __attribute__((noinline)) /* A copy for each layer takes long to compile. */
+            #endif
             static void \#(p)_linear(int block, const float *bias, const float *inputs, int input_count, float *outputs,
                                       int output_count)
             {

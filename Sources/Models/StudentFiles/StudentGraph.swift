@@ -106,6 +106,9 @@ package struct StudentGraph {
     /// The results: the example, and its ``Status`` as a single number.
     var output = Value(index: 0, count: 0), status = Value(index: 0, count: 0)
 
+    /// The long constants by their bits. A transform reads its tables in several places.
+    private var tables: [[UInt32]: Value] = [:]
+
     init() {}
 
     /// A result has the precision of its operands, which must agree, unless `isFloat64` is given.
@@ -125,7 +128,13 @@ package struct StudentGraph {
         add(.constant64(numbers), count: numbers.count, isFloat64: true)
     }
 
-    mutating func constant(_ numbers: [Float]) -> Value { add(.constant(numbers), count: numbers.count) }
+    mutating func constant(_ numbers: [Float]) -> Value {
+        let bits = numbers.map(\.bitPattern)
+        let value = tables[bits] ?? add(.constant(numbers), count: numbers.count)
+        if numbers.count > 1 { tables[bits] = value }
+        return value
+    }
+
     mutating func constant(_ number: Float) -> Value { constant([number]) }
 
     mutating func callAsFunction(_ function: Function, _ value: Value) -> Value {
