@@ -77,7 +77,7 @@ package struct Feature: Sendable, Equatable {
 
 /// A noise level and a condition as numbers that the network's blocks read.
 package struct Embedding {
-    /// `[N, E]`.
+    /// `[N, E]`. A network may make a single row for all examples.
     package var vector: Variable
     /// The states of a text's words, `[N, T, K]`; nil in a network that reads none.
     package var text: Variable?

@@ -247,10 +247,7 @@ package struct GroupNormalization: Hashable, Sendable {
             coefficients(panel, affine, modulation, statistics, a, b)
             let mean = statistics.mean + panel.sample * groups + panel.firstGroup
             let rstd = statistics.rstd + panel.sample * groups + panel.firstGroup
-            for c in 0..<panelChannels {
-                k1[c] = rstd[c / channelsPerGroup]
-                k0[c] = -mean[c / channelsPerGroup] * k1[c]
-            }
+            forChannels { c, group in (k1[c], k0[c]) = (rstd[group], -mean[group] * rstd[group]) }
             // First pass: dp into the target, its sums into `sums`; xhat = x k1 + k0.
             Chunk.forEach(panelChannels) { offset, count in
                 let (a, b) = (Chunk.load(a + offset, count), Chunk.load(b + offset, count))
@@ -264,8 +261,8 @@ package struct GroupNormalization: Hashable, Sendable {
                     if activates {
                         // y = p s, and silu'(p) = s + y (1 - s), with s the logistic function of p.
                         let s = VectorMath.logistic(y)
-                        y *= s
-                        dp *= VectorMath.multiplyAdd(y, 1 - s, s)
+                        y = y * s
+                        dp = dp * VectorMath.multiplyAdd(y, 1 - s, s)
                     }
                     total += dp
                     totalX = VectorMath.multiplyAdd(dp, VectorMath.multiplyAdd(value, k1, k0), totalX)
@@ -306,6 +303,15 @@ package struct GroupNormalization: Hashable, Sendable {
         }
     }
 
+    /// Calls `body` with each channel of a panel and its group. With few pixels, a division for each would matter.
+    @inline(always)
+    private func forChannels(_ body: (_ channel: Int, _ group: Int) -> Void) {
+        let size = channelsPerGroup
+        for group in 0..<panelChannels / size {
+            for channel in group &* size..<(group &+ 1) &* size { body(channel, group) }
+        }
+    }
+
     /// The two coefficients of each channel of a panel: p = x a + b.
     private func coefficients(
         _ panel: Panel, _ affine: Affine, _ modulation: UnsafePointer<Float>?, _ statistics: Statistics,
@@ -314,8 +320,7 @@ package struct GroupNormalization: Hashable, Sendable {
         let mean = statistics.mean + panel.sample * groups + panel.firstGroup
         let rstd = statistics.rstd + panel.sample * groups + panel.firstGroup
         let (gamma, beta) = (affine.gamma + panel.firstChannel, affine.beta + panel.firstChannel)
-        for c in 0..<panelChannels {
-            let group = c / channelsPerGroup
+        forChannels { c, group in
             a[c] = rstd[group] * gamma[c]
             b[c] = beta[c] - mean[group] * a[c]
         }

@@ -1,6 +1,7 @@
 import CDMDOneDNN
 import CDMDOpenBLAS
 import CDMDOpenMP
+import CDMDVector
 import DMDDevices
 import Synchronization
 
@@ -13,10 +14,11 @@ package enum MatrixProduct {
     /// transposed. `c` `[rows, columns]`.
     ///
     /// `isGradient` lets it choose OpenBLAS, whose threads it then sets to one. Programs that only draw samples keep theirs.
+    /// `isSymmetric` promises that the result is, which saves up to half of the work.
     package static func multiply(
         _ a: UnsafePointer<Float>, transposedA: Bool = false, _ b: UnsafePointer<Float>, transposedB: Bool = false,
         into c: UnsafeMutablePointer<Float>, rows: Int, inner: Int, columns: Int, alpha: Float = 1, beta: Float = 0,
-        isGradient: Bool = false
+        isGradient: Bool = false, isSymmetric: Bool = false
     ) {
         kernel(.matrixProduct(rows: rows, inner: inner, columns: columns), .matrixProduct) { memory in
             let a = memory.read(a, transposedA ? [inner, rows] : [rows, inner])
@@ -24,12 +26,14 @@ package enum MatrixProduct {
             let product = a.dotGeneral(b, contracting: ([transposedA ? 0 : 1], [transposedB ? 1 : 0])) * alpha
             memory.write(beta == 0 ? product : memory.read(c, [rows, columns]) * beta + product, to: c)
         } computed: {
-            let (height, width) = tile(rows: rows, inner: inner, columns: columns)
+            let mirrors = isSymmetric && rows.isMultiple(of: 16) && rows > 2 * stripRows
+            let (height, width) = mirrors ? (stripRows, columns) : tile(rows: rows, inner: inner, columns: columns)
             let across = (columns + width - 1) / width
             let usesOpenBLAS = isGradient && columns * max(rows, inner) >= 1 << 16 && prefersOpenBLAS
             ThreadPool.forEach((rows + height - 1) / height * across) { tile in
                 let (row, column) = (tile / across * height, tile % across * width)
-                let (m, n) = (min(height, rows - row), min(width, columns - column))
+                let m = min(height, rows - row)
+                let n = mirrors ? row + m : min(width, columns - column)
                 let (left, leftStride) = transposedA ? (a + row, rows) : (a + row * inner, inner)
                 let (right, rightStride) = transposedB ? (b + column * inner, inner) : (b + column, columns)
                 let target = c + row * columns + column
@@ -47,6 +51,18 @@ package enum MatrixProduct {
                         transposedA ? 0x54 : 0x4E, transposedB ? 0x54 : 0x4E, Int64(m), Int64(n), Int64(inner), alpha,
                         left, Int64(leftStride), right, Int64(rightStride), beta, target, Int64(columns)),
                     "matrix product")
+            }
+            if mirrors { mirrorStrips(c, order: rows) }
+        }
+    }
+
+    /// A symmetric result is computed in strips of this many rows, each up to the diagonal.
+    private static let stripRows = 32
+
+    private static func mirrorStrips(_ c: UnsafeMutablePointer<Float>, order: Int) {
+        for row in stride(from: 0, to: order, by: 16) {
+            for column in stride(from: 0, to: row / stripRows * stripRows, by: 16) {
+                shim_transpose(c + row * order + column, order, c + column * order + row, order)
             }
         }
     }

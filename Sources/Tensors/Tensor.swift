@@ -150,10 +150,10 @@ package struct Shape: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// The matrix product a b, or a bᵀ, outside of any tape.
-package func product(_ a: Tensor, _ b: Tensor, transposed: Bool = false) -> Tensor {
+package func product(_ a: Tensor, _ b: Tensor, transposed: Bool = false, isSymmetric: Bool = false) -> Tensor {
     let result = Tensor(uninitialized: Shape(a.shape[0], b.shape[transposed ? 0 : 1]))
     MatrixProduct.multiply(
         a.pointer, b.pointer, transposedB: transposed, into: result.pointer, rows: a.shape[0], inner: a.shape[1],
-        columns: result.shape[1])
+        columns: result.shape[1], isSymmetric: isSymmetric)
     return result
 }

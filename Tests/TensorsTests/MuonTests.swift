@@ -10,7 +10,7 @@ struct MuonTests {
 
     @Test(
         "The result is that of the published iteration, in double precision",
-        arguments: [[16, 80], [48, 20], [32, 32]])
+        arguments: [[16, 80], [48, 20], [32, 32], [128, 256], [112, 80]])
     func publishedIteration(sizes: [Int]) {
         let (rows, columns, matrix) = (sizes[0], sizes[1], Self.normal(Shape(sizes)))
         let norm = matrix.elements.reduce(0) { $0 + Double($1 * $1) }.squareRoot()

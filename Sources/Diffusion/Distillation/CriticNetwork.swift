@@ -204,7 +204,7 @@ struct CallAwareNetwork: Backbone {
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         var embedding = network.embed(noiseLevels, condition, weights)
-        embedding.vector = add(embedding.vector, vectors(call, count: noiseLevels.count, weights))
+        embedding.vector = add(embedding.vector, vectors(call, count: embedding.vector.shape[0], weights))
         return embedding
     }
 

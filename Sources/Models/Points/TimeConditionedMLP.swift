@@ -24,6 +24,7 @@ struct TimeConditionedMLP: Backbone {
     private let imageChannels: Int
     private let frequencies: [Float]
     private let single: SingleValues?
+    private let hasConditions: Bool
     private let map: EmbeddingMap
     private let input: LinearLayer
     private let encoder: [Block]
@@ -51,9 +52,9 @@ struct TimeConditionedMLP: Backbone {
             shift = LinearLayer(&layout, name + ".shift", inputs: embedding, outputs: values)
         }
 
-        /// Shapes: x and the result `[N, values]`, embedding `[N, E]`.
+        /// Shapes: x and the result `[N, values]`.
         func callAsFunction(_ x: Variable, _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
-            func layer(_ layer: LinearLayer) -> Variable { layer(embedding.vector, weights) }
+            func layer(_ layer: LinearLayer) -> Variable { embedding.rows(x.shape[0], through: layer, weights) }
             let step = logistic(add(multiply(x, layer(slope)), layer(shift)))
             return add(multiply(x, layer(factor)), multiply(step, layer(height)))
         }
@@ -70,9 +71,9 @@ struct TimeConditionedMLP: Backbone {
             second = LinearLayer(&layout, name + ".linear1", inputs: channels, outputs: channels, initializer: .zeros)
         }
 
-        /// Shapes: x and the result `[N, channels]`, embedding `[N, E]`.
+        /// Shapes: x and the result `[N, channels]`.
         func callAsFunction(_ x: Variable, _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
-            let h = add(first(silu(x), weights), affine(embedding.vector, weights))
+            let h = add(first(silu(x), weights), embedding.rows(x.shape[0], through: affine, weights))
             return add(x, second(silu(h), weights))
         }
     }
@@ -84,6 +85,7 @@ struct TimeConditionedMLP: Backbone {
         (resolution, imageChannels) = (configuration.resolution, configuration.imageChannels)
         let values = configuration.resolution * configuration.resolution * configuration.imageChannels
         frequencies = values > Self.mostValuesWithWaves ? [] : Self.frequencies
+        hasConditions = configuration.labelCount + configuration.numberCount > 0
         map = EmbeddingMap(&layout, configuration)
         let embedding = map.channels
         input = LinearLayer(
@@ -122,7 +124,7 @@ struct TimeConditionedMLP: Backbone {
         // In a sampler's calls, one row serves all examples. A device has one program for all noise levels.
         let isShared = weights.weights.device == nil && noiseLevels.allSatisfy { $0 == noiseLevels[0] }
         let waves = slowWaves(isShared ? [noiseLevels[0]] : noiseLevels, channels: channels)
-        return Embedding(silu(map(waves, condition, weights)))
+        return Embedding(silu(hasConditions ? map(waves, condition, weights) : map.noise(waves, weights)))
     }
 
     /// The network's output for an array as operations that other programs do. All examples have the same noise level.
@@ -163,6 +165,14 @@ struct TimeConditionedMLP: Backbone {
         let straight = graph(.multiply, x, layer("single.factor", embedding, &graph))
         return graph(
             .add, values, graph(.add, straight, graph(.multiply, step, layer("single.height", embedding, &graph))))
+    }
+}
+
+extension Embedding {
+    /// A layer's result for each of `count` examples, also if they share one row.
+    fileprivate func rows(_ count: Int, through layer: LinearLayer, _ weights: BoundWeights) -> Variable {
+        let rows = layer(vector, weights)
+        return rows.shape[0] == count ? rows : eachSample(reshape(rows, Shape(rows.shape[1])), count: count)
     }
 }
 

@@ -61,20 +61,21 @@ enum Muon {
         var gram = Tensor(uninitialized: Shape(order, order))
         MatrixProduct.multiply(
             x.pointer, transposedA: !isWide, x.pointer, transposedB: isWide, into: gram.pointer, rows: order,
-            inner: max(rows, columns), columns: order)
+            inner: max(rows, columns), columns: order, isSymmetric: true)
         func polynomial() -> Tensor {
             let result = gram.copied()
             MatrixProduct.multiply(
                 gram.pointer, gram.pointer, into: result.pointer, rows: order, inner: order, columns: order,
-                alpha: 2.0315, beta: -4.775)
+                alpha: 2.0315, beta: -4.775, isSymmetric: true)
             for index in 0..<order { result.pointer[index * (order + 1)] += 3.4445 }
             return result
         }
         var last = polynomial()
         var all = last
         for _ in 1..<5 {
-            gram = product(last, product(gram, last))
+            gram = product(last, product(gram, last, isSymmetric: true), isSymmetric: true)
             last = polynomial()
+            // The P of different rounds commute only up to rounding errors that have grown, so this is not mirrored.
             all = product(last, all)
         }
         return isWide ? product(all, x) : product(x, all)
