@@ -113,5 +113,6 @@ struct RingRunTests {
         let turned = comparison.strictFigures(of: comparison.showers(rows(1000..<2000, turnsLayers: true)))
         #expect(([real.features, real.neighbours] + real.energies.map(\.features)).allSatisfy { abs($0 - 0.5) < 0.06 })
         #expect(turned.features > 0.65 && turned.neighbours > 0.65 && turned.energies.map(\.lowest) == [60, 61])
+        #expect(real.finding(count: 1000) == nil && turned.finding(count: 1000) != nil)
     }
 }

@@ -40,6 +40,17 @@ package struct StrictFigures: Codable, Sendable, Equatable {
     package let features: Double, neighbours: Double
     package let energies: [Energy]
 
+    /// The verdict if a judge finds the student among `count` showers of each kind; nil if chance can explain both AUCs.
+    ///
+    /// Formula: for equal distributions, an AUC has the variance 1 / (6 count), and twice that if its two folds err alike.
+    func finding(count: Int) -> String? {
+        let (judge, auc) =
+            features > neighbours ? ("standardised features", features) : ("neighbouring cells", neighbours)
+        guard auc > 0.5 + 3 / Double(3 * count).squareRoot() else { return nil }
+        return "A classifier on \(judge) tells the student's showers from real ones with AUC \(NumberText.share(auc)) "
+            + "(chance: 0.5)."
+    }
+
     /// A line for each judge, with the AUC of each of these named sets.
     static func lines(_ sets: [(name: String, figures: StrictFigures)]) -> [String] {
         func line(_ judge: String, _ auc: (StrictFigures) -> Double?) -> String {
