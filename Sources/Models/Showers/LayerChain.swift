@@ -187,13 +187,12 @@ extension LayerChain {
         func chosen(if a: Value, isAtMost b: Value, _ then: Value, _ otherwise: Value) -> Value {
             graph.chosen(graph(.step, graph(.subtract, b, a)), then, otherwise)
         }
-        // ONNX joins only values with a row for each example, and constants have a single row.
-        let (zero, depthCount) = (graph(.multiply, number(known, 0), 0), LayerNumbers.depthCount)
+        let depthCount = LayerNumbers.depthCount
         let all = graph.joined([
             graph(.add, graph(.divide, graph(.multiply, limits, 3), graph(.add, graph(.absolute, limits), 2)), 1.5),
-            graph(.add, zero, graph.constant((0..<layers).flatMap { LayerNumbers.depth($0, of: layers) })), known,
+            graph.constant((0..<layers).flatMap { LayerNumbers.depth($0, of: layers) }), known,
         ])
-        var past = graph.repeated(zero, each: Self.pastCount, times: 1)
+        var past = graph.constant([Float](repeating: 0, count: Self.pastCount))
         let numbers = Self.waves(layers: layers).enumerated().map { layer, waves -> Value in
             let depths = (0..<depthCount).map { layers + layer * depthCount + $0 }
             let given = graph.picked(all, [layer] + depths + Array(all.count - knownCount..<all.count))

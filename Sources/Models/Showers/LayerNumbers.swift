@@ -49,7 +49,7 @@ package enum LayerNumbers {
         energies: StudentGraph.Value, limits: StudentGraph.Value, least: Float, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
         let (layers, rings) = (energies.count, limits.count / energies.count)
-        let padded = graph.joined([energies, graph(.multiply, graph.part(energies, 0..<1), 0)])
+        let padded = graph.joined([energies, graph.constant(0)])
         let logarithms = graph(.logarithm, graph(.add, graph(.divide, padded, least), 1))
         let levels = graph(.subtract, graph(.divide, logarithms, energyUnit), 1)
         let triangle = (0..<layers * layers).map { Float($0 % layers <= $0 / layers ? 2 : 0) }

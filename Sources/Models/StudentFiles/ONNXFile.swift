@@ -26,12 +26,16 @@ private struct ONNXFile {
         ]
         var names: [String] = []
         func name(_ value: StudentGraph.Value) -> String { names[value.index] }
+        // Which values have a row for each example. Constants, and what follows from them alone, have a single one.
+        var hasRows: [Bool] = []
         for (operation, own) in graph.operations {
+            hasRows.append(operation.operands.contains { hasRows[$0.index] })
             let (result, count) = ("v\(names.count)", own.count)
             switch operation {
             case .input(let input):
                 inputs.append(Self.description(input, count, Self.type(of: own)))
                 names.append(input)
+                hasRows[own.index] = true
                 continue
             case .constant(let numbers):
                 names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
@@ -95,7 +99,12 @@ private struct ONNXFile {
                 add("Gather", [shaped(name(table), []), result + "places"], result)
             case .part(let value, let first):
                 add("Slice", [name(value)] + [first, first + count, 1].map { constant(integers: [$0]) }, result)
-            case .joined(let values): add("Concat", values.map(name), result, ["axis": 1])
+            case .joined(let values):
+                let model = values.first { hasRows[$0.index] }.map(name)
+                let parts = values.map {
+                    hasRows[$0.index] ? name($0) : rows(of: name($0), count: $0.count, like: model)
+                }
+                add("Concat", parts, result, ["axis": 1])
             case .picked(let value, let places):
                 let runs = StudentGraph.Runs(places, of: value.count)
                 if runs.length == 1 {
@@ -148,6 +157,16 @@ private struct ONNXFile {
     private mutating func shaped(_ value: String, _ sizes: [Int], as name: String? = nil) -> String {
         let name = name ?? "s\(nodes.count)"
         add("Reshape", [value, constant(integers: [-1] + sizes)], name)
+        return name
+    }
+
+    /// A constant's `count` numbers in as many rows as `model` has, or in one. `Concat` does not broadcast.
+    private mutating func rows(of numbers: String, count: Int, like model: String?) -> String {
+        guard let model else { return shaped(numbers, [count]) }
+        let name = "r\(nodes.count)"
+        add("Shape", [model], name + "count", ["end": 1])
+        add("Concat", [name + "count", constant(integers: [count])], name + "sizes", ["axis": 0])
+        add("Expand", [numbers, name + "sizes"], name)
         return name
     }
 

@@ -79,7 +79,7 @@ private struct Translation {
         guard let conditions, numbers.contains(where: { mark($0) != nil }) else {
             return contents[argument.value.id] = .numbers(numbers)
         }
-        let all = graph.joined([conditions, ofEachExample(numbers.map { mark($0) == nil ? $0 : 0 })])
+        let all = graph.joined([conditions, graph.constant(numbers.map { mark($0) == nil ? $0 : 0 })])
         contents[argument.value.id] = .value(
             graph.picked(all, numbers.enumerated().map { mark($1) ?? conditions.count + $0 }))
     }
@@ -132,7 +132,7 @@ private struct Translation {
             for operand in operands {
                 let (first, length) = (parts.reduce(0) { $0 + $1.count }, operand.type.count / rows)
                 for row in 0..<rows { places[row] += first + row * length..<first + (row + 1) * length }
-                parts.append(numbers(operand).map { ofEachExample($0) } ?? value(operand))
+                parts.append(numbers(operand).map { graph.constant($0) } ?? value(operand))
             }
             return picked(graph.joined(parts), places.flatMap(\.self))
         case .gather(let places):
@@ -180,11 +180,6 @@ private struct Translation {
         case .numbers(let stored): graph.constant(mayBeSingle ? stored : numbers(traced) ?? stored)
         case nil: preconditionFailure("Translation: value \(traced.id) is used before its step")
         }
-    }
-
-    /// ONNX joins only values with a row for each example, and constants have a single row.
-    private mutating func ofEachExample(_ numbers: [Float]) -> StudentGraph.Value {
-        graph(.add, graph(.multiply, graph.part(input, 0..<1), 0), graph.constant(numbers))
     }
 
     private mutating func picked(_ value: StudentGraph.Value, _ places: [Int]) -> StudentGraph.Value {
