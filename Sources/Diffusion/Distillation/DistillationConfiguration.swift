@@ -131,6 +131,9 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// Weight of the distribution-matching loss in the student's loss (the paper: 1). 0: only the GAN trains the
     /// student. Then the teacher is not used, and the critic denoises nothing: it is only the encoder of its head.
     package var matchingWeight = 1.0
+    /// The part of each microbatch that teacher and critic denoise, rounded up to whole images. Their losses are means over
+    /// these, so the expected gradients stay the same. Below 1 it saves time where a discriminator leads.
+    package var matchedFraction = 1.0
 
     /// Weight of the GAN loss in the student's loss: L_DM + ganWeight · mean softplus(-D(student)). 0: no GAN.
     ///

@@ -12,6 +12,9 @@ package struct NoiseDraw {
     /// Levels between those of a schedule, as other programs draw them. It has no indices.
     package init(sigmas: [Float], noise: Tensor) { (indices, self.noise, givenSigmas) = ([], noise, sigmas) }
 
+    /// The images of a microbatch that it is for: all, or the first ones.
+    var samples: Range<Int> { 0..<noise.shape[0] }
+
     func sigmas(_ schedule: NoiseSchedule) -> [Float] { givenSigmas ?? schedule.sigmas(indices) }
 }
 
@@ -77,16 +80,19 @@ package struct DistillationDraws {
         seed: UInt64, step: Int, firstSample: Int, realImages: Tensor, realCondition: Condition, updatesStudent: Bool
     ) {
         let count = imageShape[0]
-        func noise(_ purpose: RandomPurpose, draw: Int = 0) -> Tensor {
+        let matchedCount = Int((configuration.matchedFraction * Double(count)).rounded(.up))
+        func noise(_ purpose: RandomPurpose, draw: Int = 0, count: Int = count) -> Tensor {
             RandomStream(seed: seed, purpose: purpose, draw: draw)
-                .normal(imageShape, step: step, firstSample: firstSample)
+                .normal(Shape([count] + imageShape.list.dropFirst()), step: step, firstSample: firstSample)
         }
-        func integers(_ purpose: RandomPurpose, _ range: ClosedRange<Int>) -> [Int] {
+        func integers(_ purpose: RandomPurpose, _ range: ClosedRange<Int>, count: Int = count) -> [Int] {
             let stream = RandomStream(seed: seed, purpose: purpose)
             return (0..<count).map { stream.integer(in: range, step: step, sample: firstSample + $0) }
         }
-        func draw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose, _ range: ClosedRange<Int>) -> NoiseDraw {
-            NoiseDraw(indices: integers(index, range), noise: noise(noisePurpose))
+        func draw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose, _ range: ClosedRange<Int>, count: Int = count)
+            -> NoiseDraw
+        {
+            NoiseDraw(indices: integers(index, range, count: count), noise: noise(noisePurpose, count: count))
         }
         let judged = 0...configuration.ganMaxIndex - 1
         let (matches, usesGAN) = (configuration.matchingWeight > 0, configuration.usesGAN)
@@ -96,12 +102,12 @@ package struct DistillationDraws {
                 .integer(in: 0...configuration.studentSigmas.count - 1, step: step, sample: 0))
         let compared = configuration.matchingIndices(call: call, schedule)
         func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
-            guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared) }
+            guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared, count: matchedCount) }
             let stream = RandomStream(seed: seed, purpose: index)
-            let indices = (0..<count).map {
+            let indices = (0..<matchedCount).map {
                 configuration.shiftedIndex(in: compared, at: stream.uniform(step: step, sample: firstSample + $0))
             }
-            return NoiseDraw(indices: indices, noise: noise(noisePurpose))
+            return NoiseDraw(indices: indices, noise: noise(noisePurpose, count: matchedCount))
         }
         let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
@@ -124,7 +130,7 @@ package struct DistillationDraws {
             critic: !matches
                 ? nil
                 : configuration.criticLevels == .all
-                    ? draw(.criticIndex, .criticNoise, 0...NoiseSchedule.levels - 1)
+                    ? draw(.criticIndex, .criticNoise, 0...NoiseSchedule.levels - 1, count: matchedCount)
                     : comparedDraw(.criticIndex, .criticNoise),
             realGAN: usesGAN ? draw(.realGANIndex, .realGANNoise, judged) : nil,
             fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)

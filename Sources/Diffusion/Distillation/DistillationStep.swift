@@ -151,23 +151,26 @@ package struct DistillationStep: Sendable {
 
     /// Distribution matching: teacher and critic denoise the same noised images.
     private func match(
-        _ images: Tensor, _ draw: NoiseDraw, _ draws: DistillationDraws, _ networks: Networks
+        _ all: Tensor, _ draw: NoiseDraw, _ draws: DistillationDraws, _ networks: Networks
     ) -> (slope: Tensor, result: StudentResult.Matching, observation: StudentObservation.Matching) {
+        let (images, condition) = (all.samples(draw.samples), draws.condition[draw.samples])
         let sigma = draw.sigmas(schedule)
         let noisy = noised(Variable(images), sigma: sigma, noise: draw.noise)
-        let conditional = teacher(noisy, sigma: sigma, condition: draws.condition, .frozen(networks.teacher))
+        let conditional = teacher(noisy, sigma: sigma, condition: condition, .frozen(networks.teacher))
         let teacherDenoised = teacher.guided(
-            conditional, from: noisy, sigma: sigma, condition: draws.condition, scale: teacherGuidance,
+            conditional, from: noisy, sigma: sigma, condition: condition, scale: teacherGuidance,
             .frozen(networks.teacher)
         ).value
         let criticDenoised = critic.denoiser(ofCall: draws.student.call)(
-            noisy, sigma: sigma, condition: draws.condition, .frozen(networks.critic)
+            noisy, sigma: sigma, condition: condition, .frozen(networks.critic)
         ).value
         let (loss, direction) = distributionMatchingLoss(
             images: images, teacher: teacherDenoised, critic: criticDenoised, weight: matchingWeight)
         let weights = criticLossWeights(sigma: sigma, denoiser.preconditioning)
+        let slope = Tensor(repeating: 0, all.shape)
+        slope.pointer.update(from: loss.gradient.pointer, count: images.count)
         return (
-            loss.gradient,
+            slope,
             .init(
                 loss: loss.loss, teacherDenoised: teacherDenoised, criticDenoised: criticDenoised, direction: direction),
             .init(
@@ -272,10 +275,10 @@ package struct DistillationStep: Sendable {
         let observableLoss = observableHeadLoss(draws, images: images, rows: observedRows, weights, tape)
         // The backward pass of each term ends before the next term starts, so that memory only holds one pass.
         let denoisingLoss = draws.critic.map { draw in
+            let (images, condition) = (images.samples(draw.samples), draws.condition[draw.samples])
             let sigma = draw.sigmas(schedule)
             let denoised = critic.denoiser(ofCall: draws.student.call)(
-                noised(Variable(images), sigma: sigma, noise: draw.noise), sigma: sigma, condition: draws.condition,
-                weights)
+                noised(Variable(images), sigma: sigma, noise: draw.noise), sigma: sigma, condition: condition, weights)
             let loss = weightedSquaredError(
                 denoised.value, images, weights: criticLossWeights(sigma: sigma, denoiser.preconditioning))
             tape.backward([(denoised, loss.gradient)], isLast: draws.fakeGAN == nil)

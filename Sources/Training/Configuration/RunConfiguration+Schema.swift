@@ -320,6 +320,9 @@ extension RunConfiguration {
             "distil.matchingWeight", \.distil.matchingWeight, .notNegative,
             "weight of the distribution-matching loss for the student; 0 = GAN alone"),
         ConfigurationKey(
+            "distil.matchedFraction", \.distil.matchedFraction, .within(0.01...1),
+            "fraction of each microbatch in the distribution-matching loss and the critic's denoising loss, rounded up"),
+        ConfigurationKey(
             "distil.regressionWeight", \.distil.regressionWeight, .notNegative,
             "weight of DMD's regression loss for the student; 0 = none, auto = 0.25 for one sampling step, 2 for several",
             following: { $0.distil.callDependentSettings.regressionWeight }),

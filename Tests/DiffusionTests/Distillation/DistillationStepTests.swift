@@ -78,6 +78,24 @@ struct DistillationStepTests {
         #expect(gradient.elements.allSatisfy { $0 == 0 })
     }
 
+    @Test("A matched fraction has the losses of the first images alone", arguments: [(0.01, 1), (0.3, 2), (0.75, 3)])
+    func matchedFraction(fraction: Double, count: Int) {
+        var configuration = TinyNetworks.oneStep
+        configuration.ganWeight = 0
+        let first = TinyNetworks.draws(configuration, samples: 0..<count)
+        configuration.matchedFraction = fraction
+        let gradients = [first, TinyNetworks.draws(configuration, samples: 0..<4)].map { draws in
+            let (student, critic) = (zeros(like: tiny.networks.student), zeros(like: tiny.networks.critic))
+            let images = tiny.step.studentGradient(draws, tiny.networks, gradient: student).images
+            _ = tiny.step.criticGradient(draws, images: images, tiny.networks, gradient: critic)
+            return [student.elements, critic.elements]
+        }
+        for (wanted, got) in zip(gradients[0], gradients[1]) {
+            let largest = wanted.map(abs).max() ?? 0
+            #expect(zip(wanted, got).allSatisfy { abs($0 - $1) < 1e-3 * largest })
+        }
+    }
+
     @Test("With guidance, the student follows uncond + s (cond - uncond) of the teacher, and the critic has none")
     func guidance() throws {
         var configuration = TinyNetworks.oneStep
