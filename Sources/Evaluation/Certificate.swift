@@ -64,6 +64,13 @@ package struct Certificate: Codable, Sendable, Equatable {
         case noiseFloor = "noise_floor"
     }
 
+    /// The same with differences that other tests have found.
+    package func adding(_ further: [String]) -> Certificate {
+        Certificate(
+            separability: separability, noiseFloor: noiseFloor, observables: observables, groups: groups,
+            differences: differences + further)
+    }
+
     /// The verdict, and then the differences. `noun` is what an example is called, such as "image".
     package func findings(on noun: String) -> [String] {
         if passes {
@@ -239,18 +246,17 @@ package struct RealExamples {
         noiseFloor = TwoSampleClassifier.separability(data.rows, others.rows, seed: seed)
     }
 
-    /// Compares generated examples with the data, and lets a classifier try to tell them apart. `further` are differences that
-    /// other tests have found.
+    /// Compares generated examples with the data, and lets a classifier try to tell them apart.
     ///
     /// Traps: if the sets do not have the observables of `names`.
-    package func certificate(of generated: ObservedExamples, further: [String] = []) -> Certificate {
+    package func certificate(of generated: ObservedExamples) -> Certificate {
         let differences = ObservableDifferences(
             of: generated, data: data, others: others, names: names, conditionNames: conditionNames,
             conditionWords: conditionWords)
         return Certificate(
             separability: TwoSampleClassifier.separability(data.rows, generated.rows, seed: seed),
             noiseFloor: noiseFloor, observables: differences.observables, groups: differences.groups,
-            differences: differences.texts + further)
+            differences: differences.texts)
     }
 }
 

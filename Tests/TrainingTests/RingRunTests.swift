@@ -52,7 +52,7 @@ struct RingRunTests {
                 teacher: {steps: 4, batch: 16, logSigmaMean: -0.6, logSigmaDeviation: 1}
                 imitate: {steps: 2}
                 distil: {recipe: short, studentUpdates: 4, batch: 16, minIndex: 210, maxIndex: 475, observableShare: 18,
-                  ganWeight: 0, criticGanWeight: 1, coverageShare: 0}
+                  ganWeight: 0, criticGanWeight: 1, coverageShare: 0, matchedFraction: 0.25}
                 launch: {ranks: 1}
                 evaluate: {images: 100, inLoopImages: 50, batch: 50, teacherHeunSteps: 2}
                 """, fileName: "showers.yaml", overrides: overrides)
@@ -113,6 +113,6 @@ struct RingRunTests {
         let turned = comparison.strictFigures(of: comparison.showers(rows(1000..<2000, turnsLayers: true)))
         #expect(([real.features, real.neighbours] + real.energies.map(\.features)).allSatisfy { abs($0 - 0.5) < 0.06 })
         #expect(turned.features > 0.65 && turned.neighbours > 0.65 && turned.energies.map(\.lowest) == [60, 61])
-        #expect(real.finding(count: 1000) == nil && turned.finding(count: 1000) != nil)
+        #expect(real.differences(count: 1000).isEmpty && turned.differences(count: 1000).count == 2)
     }
 }

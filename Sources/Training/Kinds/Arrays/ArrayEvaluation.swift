@@ -103,8 +103,8 @@ extension ArrayKind {
         {
             .init(
                 networkCalls: networkCalls, frechetDistance: try distance(examples),
-                certificate: realExamples?.certificate(
-                    of: examples, further: combinations?.differences(of: whole(rows)) ?? []))
+                certificate: realExamples?.certificate(of: examples).adding(
+                    combinations?.differences(of: whole(rows)) ?? []))
         }
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
@@ -146,6 +146,10 @@ extension ArrayKind {
         }
         result.challenge = byName(try challenge.map { try $0.get() })
         result.strictJudges = byName(try strict.map { try $0.get() })
+        for (name, generator) in [("teacher", \ArrayResult.teacher), ("student", \.student)] {
+            let found = result.strictJudges?[name]?.differences(count: count) ?? []
+            result[keyPath: generator].certificate = result[keyPath: generator].certificate?.adding(found)
+        }
         guard stage.isLead else { return }
 
         if let comparison, let teacherShowers, let studentShowers {

@@ -75,8 +75,6 @@ extension ArrayResult {
                 share(generator.certificate?.separability.auc),
             ] + (challenge?[name]?.cells ?? [])
         }
-        // The certificate does not know the strict judges, and would say that no test finds the student.
-        let strict = student.certificate?.passes == true ? strictJudges?["student"]?.finding(count: examples) : nil
         var summary = EvaluationSummary(
             table: [
                 ["", "network calls", "Fréchet distance", "AUC"] + (challenge == nil ? [] : ChallengeFigures.titles),
@@ -84,7 +82,7 @@ extension ArrayResult {
                     + (challenge?["other_data"]?.cells ?? []),
                 row("teacher", teacher),
                 row("student", student),
-            ], findings: strict.map { [$0] } ?? student.certificate?.findings(on: "example") ?? [], note: note)
+            ], findings: student.certificate?.findings(on: "example") ?? [], note: note)
         if let strictJudges {
             summary.remarks += StrictFigures.lines(
                 [("student", "student"), ("teacher", "teacher"), ("other data", "other_data")].compactMap { name, key in

@@ -40,15 +40,13 @@ package struct StrictFigures: Codable, Sendable, Equatable {
     package let features: Double, neighbours: Double
     package let energies: [Energy]
 
-    /// The verdict if a judge finds the student among `count` showers of each kind; nil if chance can explain both AUCs.
+    /// What the judges find among `count` showers of each kind, beyond chance.
     ///
     /// Formula: for equal distributions, an AUC has the variance 1 / (6 count), and twice that if its two folds err alike.
-    func finding(count: Int) -> String? {
-        let (judge, auc) =
-            features > neighbours ? ("standardised features", features) : ("neighbouring cells", neighbours)
-        guard auc > 0.5 + 3 / Double(3 * count).squareRoot() else { return nil }
-        return "A classifier on \(judge) tells the student's showers from real ones with AUC \(NumberText.share(auc)) "
-            + "(chance: 0.5)."
+    func differences(count: Int) -> [String] {
+        [("standardised features", features), ("neighbouring cells", neighbours)]
+            .filter { $1 > 0.5 + 3 / Double(3 * count).squareRoot() }
+            .sorted { $0.1 > $1.1 }.map { "\($0), which a strict judge tells apart with AUC \(NumberText.share($1))" }
     }
 
     /// A line for each judge, with the AUC of each of these named sets.
