@@ -50,7 +50,10 @@ distil:
   studentSigmas: [2.5]        # noise level that the student starts from
   minIndex: 210               # noise levels at which teacher and critic are compared, from 0 to 999
   maxIndex: 475
-  studentLearningRate: 2e-4
+  matchedFraction: 0.25       # teacher and critic denoise one shower in four
+  studentLearningRate: 6e-4
+  decayFraction: 0.95
+  criticDecayFraction: 0.2
   observableShare: 18         # the discriminator on each layer's observables leads
   ganWeight: 0                # none reads the critic's features
   criticGanWeight: 1

@@ -209,7 +209,10 @@ package enum Rules {
         run.distil.studentSigmas[0] = 2.5
         (run.distil.ganWeight, run.distil.criticGanWeight) = (0, 1)
         (run.distil.observableShare, run.distil.coverageShare) = (18, 0)
-        run.distil.studentLearningRate /= 2
+        run.distil.matchedFraction = 0.25
+        // Clusters of hits need a high rate, and the means of single layers a long end in which the discriminator is faster.
+        run.distil.studentLearningRate = rounded(1.5 * run.distil.studentLearningRate)
+        (run.distil.decayFraction, run.distil.criticDecayFraction) = (0.95, 0.2)
     }
 
     // MARK: - Time

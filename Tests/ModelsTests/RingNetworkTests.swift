@@ -156,6 +156,23 @@ struct RingNetworkTests {
         #expect(drawn.count { $0[1] > 0 } == 0)
     }
 
+    @Test("Limits are right where the energies of the layers are rare")
+    func recentredLimits() {
+        // ln(whole) is normal with the deviation 0.4, and the true limit is -ln(whole).
+        var observed = PartQuantiles.Observations(partsPerWhole: 16)
+        for (index, logarithm) in Self.normal(4000, seed: 0, times: 0.4).enumerated() {
+            observed.wholes.append(exp(logarithm))
+            observed.levels += Self.normal(16, seed: UInt64(1 + index)).filter { $0 > -logarithm }.map { ($0, index) }
+        }
+        let errors = [false, true].map { recentres in
+            let quantiles = PartQuantiles(groups: 1, wholes: 0.1...10, least: 0.01, recentres: recentres) { _ in
+                observed
+            }
+            return [Float(-0.7), 0.7].map { abs(quantiles.curve(ofGroup: 0, whole: exp($0)).limit + $0) }
+        }
+        #expect(errors[0].allSatisfy { $0 > 0.12 } && errors[1].allSatisfy { $0 < 0.05 }, "\(errors)")
+    }
+
     @Test("The observables of a layer are those of the shower that people get")
     func observables() throws {
         let (observables, transform, shower, row, numbers) = try Self.observed()

@@ -205,6 +205,7 @@ def cycle_of(name: str, compiles: bool, is_bfloat16: bool) -> Callable[[], None]
         network.compile(dynamic=False)
     optimizers = Optimizer(student, nn.ModuleDict(), name != "showers"), Optimizer(critic, heads, name != "showers")
     real, known, start = torch.randn(shape) / 2, torch.randn(known_shape), torch.full(shape[:1], 2.5)
+    matched = slice(4 if name == "geant4" else None)  # distil.matchedFraction
 
     def logits(x: Tensor) -> Tensor:
         return torch.cat(
@@ -215,12 +216,11 @@ def cycle_of(name: str, compiles: bool, is_bfloat16: bool) -> Callable[[], None]
         with torch.autocast("cpu", torch.bfloat16, enabled=is_bfloat16):
             x = denoised(student, 2.5 * torch.randn(shape), start, known)
             with torch.no_grad():
-                noisy = noised(x)
-                taught = denoised(teacher, *noisy, known)
-                direction = (denoised(critic, *noisy, known) - taught) / (x - taught).abs().mean(
-                    tuple(range(1, x.dim())), keepdim=True
-                )
-            loss = (x * direction).mean()
+                noisy = noised(x[matched])
+                taught = denoised(teacher, *noisy, known[matched])
+                error = (x[matched] - taught).abs().mean(tuple(range(1, x.dim())), keepdim=True)
+                direction = (denoised(critic, *noisy, known[matched]) - taught) / error
+            loss = (x[matched] * direction).mean()
             critic.requires_grad_(False)
             heads.requires_grad_(False)
             if name == "geant4":
@@ -239,7 +239,7 @@ def cycle_of(name: str, compiles: bool, is_bfloat16: bool) -> Callable[[], None]
             torch._foreach_lerp_(list(average.parameters()), list(student.parameters()), 0.01)
         with torch.autocast("cpu", torch.bfloat16, enabled=is_bfloat16):
             x = x.detach()
-            loss = F.mse_loss(denoised(critic, *noised(x), known), x)
+            loss = F.mse_loss(denoised(critic, *noised(x[matched]), known[matched]), x[matched])
             if name == "geant4":
                 loss = loss + F.softplus(heads["layers"](rows.detach()) - heads["layers"](real_rows)).mean()
             elif name == "table":

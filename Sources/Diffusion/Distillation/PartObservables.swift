@@ -6,6 +6,9 @@ import DMDTensors
 /// the real example that has the same condition.
 package protocol PartObservables: ExampleObservables {
     var partCount: Int { get }
+    /// The last so many observables of a part follow from the condition alone. The first of them is the part's *size*, on which the
+    /// others depend most.
+    var givenCount: Int { get }
 
     /// `[partCount, observables]`. `numbers` are those of the example's condition.
     func observeParts(_ example: [Float], numbers: [Float]) -> Observation
@@ -25,63 +28,109 @@ extension PartObservables {
     }
 }
 
-/// ``PartObservables`` in the units in which those of real examples have the mean 0 and the deviation 1.
+/// ``PartObservables`` in the units in which real parts of the same size have the mean 0 and the deviation 1.
+///
+/// The hits of a shower's layers differ eight times as much as those of layers with one energy. In a unit for all sizes, a
+/// discriminator would hardly see what a student can get wrong.
 struct StandardParts: Sendable {
     private let observables: any PartObservables
-    private let means: [Float], factors: [Float]
+    /// The observables of a part.
+    private let count: Int
+    private let leastSize: Float, knotsPerSize: Float
+    /// `[knots, count]`, at evenly spaced sizes. The given observables have one unit for all sizes.
+    private var means: [Float] = [], factors: [Float] = []
     /// The numbers of an example.
     let valueCount: Int
 
+    private static let knotCount = 24
+    /// No unit is below this share of the deviation over all sizes. An observable can be constant in small parts.
+    private static let leastDeviation = 0.15
+
     /// The numbers for a part. Zeros fill them up to a multiple of 16, which the fastest kernels need.
-    var width: Int { means.count + (-means.count & 15) }
+    var width: Int { count + (-count & 15) }
     var partCount: Int { observables.partCount }
 
     init(_ observables: any PartObservables, examples: Tensor, _ condition: Condition) {
-        var (sums, squares) = ([Double](), [Double]())
-        for n in 0..<condition.count {
-            let values = observables.observeParts(examples.samples(n..<n + 1).elements, numbers: condition.numbers[n])
-                .values
-            let width = values.count / observables.partCount
-            if n == 0 { (sums, squares) = (Array(repeating: 0, count: width), Array(repeating: 0, count: width)) }
-            for first in stride(from: 0, to: values.count, by: width) {
-                for column in 0..<width {
-                    let value = Double(values[first + column])
-                    sums[column] += value
-                    squares[column] += value * value
-                }
+        let values = (0..<condition.count).flatMap {
+            observables.observeParts(examples.samples($0..<$0 + 1).elements, numbers: condition.numbers[$0]).values
+        }
+        let count = values.count / (condition.count * observables.partCount)
+        let firstGiven = count - observables.givenCount
+        let sizes = stride(from: firstGiven, to: values.count, by: count).map { values[$0] }
+        (self.observables, self.count, valueCount) = (observables, count, examples.shape.countPerSample)
+        leastSize = sizes.min() ?? 0
+        knotsPerSize = Float(Self.knotCount - 1) / max(1e-3, (sizes.max() ?? 0) - leastSize)
+
+        // The sums of weight times 1, value and square.
+        var sums = [SIMD3<Double>](repeating: .zero, count: Self.knotCount * count)
+        for (part, size) in sizes.enumerated() {
+            let (first, next) = place(of: size)
+            for column in 0..<count {
+                let value = Double(values[part * count + column])
+                let powers = SIMD3(1, value, value * value)
+                sums[first + column] += Double(1 - next) * powers
+                sums[first + count + column] += Double(next) * powers
             }
         }
-        valueCount = examples.shape.countPerSample
-        let count = Double(condition.count * observables.partCount)
-        (self.observables, means) = (observables, sums.map { Float($0 / count) })
-        factors = zip(sums, squares).map {
-            Float(1 / (max(0, $1 / count - $0 * $0 / (count * count)).squareRoot() + 1e-3))
+        func variance(_ sum: SIMD3<Double>) -> Double { max(0, sum.z / sum.x - sum.y * sum.y / (sum.x * sum.x)) }
+        let totals = (0..<count).map {
+            stride(from: $0, to: sums.count, by: count).reduce(SIMD3.zero) { $0 + sums[$1] }
         }
+        for (index, sum) in sums.enumerated() {
+            let total = totals[index % count]
+            // A knot without parts gets the unit of all.
+            let own = index % count < firstGiven ? sum + total / total.x : total
+            let deviation = max(variance(own).squareRoot(), Self.leastDeviation * variance(total).squareRoot())
+            means.append(Float(own.y / own.x))
+            factors.append(Float(1 / (deviation + 1e-3)))
+        }
+    }
+
+    /// Where the knot below a size begins in the tables, and the weight of the next one.
+    private func place(of size: Float) -> (first: Int, next: Float) {
+        let place = min(Float(Self.knotCount - 1), max(0, (size - leastSize) * knotsPerSize))
+        let knot = min(Self.knotCount - 2, Int(place))
+        return (knot * count, place - Float(knot))
+    }
+
+    /// A table's number for each of an example's observables.
+    private func entries(of table: [Float], for values: [Float]) -> [Float] {
+        var entries = values
+        for row in stride(from: 0, to: values.count, by: count) {
+            let (first, next) = place(of: values[row + count - observables.givenCount])
+            for column in 0..<count {
+                entries[row + column] = (1 - next) * table[first + column] + next * table[first + count + column]
+            }
+        }
+        return entries
     }
 
     /// The rows `[N, parts, 1, width]` of examples, and the gradient by the examples for one by the rows.
     func observe(_ examples: Tensor, _ condition: Condition) -> (rows: Tensor, gradient: (Tensor) -> Tensor) {
-        let (count, width, parts) = (means.count, width, partCount)
+        let (count, width, parts) = (count, width, partCount)
         let rows = Tensor(repeating: 0, Shape(condition.count, parts, 1, width))
         let observations = (0..<condition.count).map { n in
             let own = observables.observeParts(examples.samples(n..<n + 1).elements, numbers: condition.numbers[n])
+            let (means, factors) = (entries(of: means, for: own.values), entries(of: factors, for: own.values))
             for part in 0..<parts {
                 let row = rows.pointer + (n * parts + part) * width
                 for column in 0..<count {
-                    row[column] = (own.values[part * count + column] - means[column]) * factors[column]
+                    row[column] =
+                        (own.values[part * count + column] - means[part * count + column])
+                        * factors[part * count + column]
                 }
             }
-            return own
+            return (gradient: own.gradient, factors: factors)
         }
         return (
             rows,
             { byRows in
                 let (result, size) = (Tensor(uninitialized: examples.shape), examples.shape.countPerSample)
                 for (n, observation) in observations.enumerated() {
-                    var slopes = observation.values
+                    var slopes = observation.factors
                     for part in 0..<parts {
                         let row = byRows.pointer + (n * parts + part) * width
-                        for column in 0..<count { slopes[part * count + column] = row[column] * factors[column] }
+                        for column in 0..<count { slopes[part * count + column] *= row[column] }
                     }
                     (result.pointer + n * size).update(from: observation.gradient(slopes), count: size)
                 }
@@ -97,7 +146,7 @@ package struct PartDraws {
     let real: Tensor, generatedNoise: Tensor
 
     /// It blurs counts, whose steps the student's gradient cannot follow.
-    private static let noiseDeviation: Float = 0.15
+    private static let noiseDeviation: Float = 0.1
 
     init(
         _ parts: StandardParts, real examples: Tensor, _ condition: Condition, seed: UInt64, step: Int, firstSample: Int

@@ -8,11 +8,12 @@ import Glibc
 /// * For each ring its hits and its share of the energy.
 /// * For each ring, how often and how brightly neighbours are hit together: 1, 2 and 4 layers deeper, 1 and 2 angles further,
 ///   opposite, and in the next ring.
-/// * The layer's depth, its energy and that of its neighbours.
+/// * Given: the layer's energy, those of its neighbours and of the particle, and its depth.
 ///
 /// Whether a cell is hit has no gradient. So it gets that of a soft step around the cell's limit.
 package struct LayerObservables: PartObservables {
     package let partCount: Int
+    package let givenCount = 7
     private let quantiles: ShowerQuantiles
     private let angles: Int, rings: Int
     private let sigmaData: Float
@@ -27,6 +28,8 @@ package struct LayerObservables: PartObservables {
     private static let momentCount = 6, depthSteps = [1, 2, 4]
     /// In the units of the standard normal numbers.
     private static let softness: Float = 0.15
+    /// Of the gradient through hits, beside that through energies. With 1, too few neighbours are hit together.
+    private static let hitWeight: Float = 1.5
     private static let rootFloor: Float = 1e-4
     /// In ring widths squared.
     private static let varianceFloor: Float = 0.05
@@ -175,7 +178,8 @@ package struct LayerObservables: PartObservables {
                     let width = 1 + distance * distance / 8
                     let step = 1 / (4 * Self.softness * width * width)
                     // A cell above its limit can be empty because its layer has too little energy.
-                    var slope = share > 0 || distance < 0 ? step * byBuffer[place(.hit, cell, index)] : 0
+                    var slope =
+                        share > 0 || distance < 0 ? Self.hitWeight * step * byBuffer[place(.hit, cell, index)] : 0
                     if share > 0 { slope += share * (byShares[cell] - mean) * (span * curve.slope(at: number) + step) }
                     result[index * cells + cell] = slope / sigmaData
                 }

@@ -86,17 +86,23 @@ struct PartQuantiles: Sendable, Equatable, Codable {
         var levels: [(level: Float, whole: Int)] = []
     }
 
-    /// `observe` is called for each group. `range` has the energies of all wholes.
-    init(groups: Int, wholes range: ClosedRange<Float>, least: Float, observe: (_ group: Int) -> Observations) {
+    /// `observe` is called for each group. `range` has the energies of all wholes. For `recentres`, see ``recentred(_:at:)``.
+    init(
+        groups: Int, wholes range: ClosedRange<Float>, least: Float, recentres: Bool = false,
+        observe: (_ group: Int) -> Observations
+    ) {
         let knots = LogarithmicKnots(range)
         (self.least, self.knots) = (least, knots)
-        table = Packed((0..<groups).flatMap { Self.curves(observe($0), knots).joined() })
+        table = Packed((0..<groups).flatMap { Self.curves(observe($0), knots, recentres: recentres).joined() })
     }
 
-    private static func curves(_ observed: Observations, _ knots: LogarithmicKnots) -> [[Float]] {
+    private static func curves(_ observed: Observations, _ knots: LogarithmicKnots, recentres: Bool) -> [[Float]] {
         let places = observed.wholes.map(knots.place)
         var wholes = [Double](repeating: 0, count: knots.count)
+        var offsets = wholes
         for (knot, next) in places {
+            offsets[knot] += Double((1 - next) * next)
+            offsets[knot + 1] -= Double((1 - next) * next)
             wholes[knot] += Double(1 - next)
             wholes[knot + 1] += Double(next)
         }
@@ -114,10 +120,32 @@ struct PartQuantiles: Sendable, Equatable, Codable {
         }
         let enough = min(fewestWholes, wholes.max() ?? 0)
         let known = wholes.indices.filter { wholes[$0] >= enough }
-        return wholes.indices.map { knot in
-            let knot = known.min { abs($0 - knot) < abs($1 - knot) } ?? knot
-            return curve(ranked[knot], hits: hits[knot], parts: wholes[knot] * Double(observed.partsPerWhole))
+        var curves = known.map { curve(ranked[$0], hits: hits[$0], parts: wholes[$0] * Double(observed.partsPerWhole)) }
+        if recentres {
+            let centres = known.map { Float($0) + Float(offsets[$0] / max(1, wholes[$0])) }
+            curves = known.map { recentred(Array(zip(centres, curves)), at: Float($0)) }
         }
+        return wholes.indices.map { knot in
+            curves[known.indices.min { abs(known[$0] - knot) < abs(known[$1] - knot) } ?? 0]
+        }
+    }
+
+    /// The curve at a knot. The one that is measured around a knot belongs to the centre of the wholes there, which lies on the side
+    /// where they are more frequent. Taken for the knot's own, it gives the brightest layers too few hits, and the faintest too many.
+    ///
+    /// Beyond the first and the last centre only the limit goes on, so that the levels still rise.
+    private static func recentred(_ measured: [(centre: Float, curve: [Float])], at knot: Float) -> [Float] {
+        guard measured.count > 1 else { return measured[0].curve }
+        let first = measured.dropLast().lastIndex { $0.centre <= knot } ?? 0
+        let (low, high) = (measured[first], measured[first + 1])
+        let next = min(2.5, max(-1.5, (knot - low.centre) / max(0.1, high.centre - low.centre)))
+        var curve = zip(low.curve, high.curve).map { $0 + ($1 - $0) * min(1, max(0, next)) }
+        // The limit of a part that was always or never empty is no measurement.
+        if max(abs(low.curve[0]), abs(high.curve[0])) < Float(-lowestLimit) {
+            let step = low.curve[0] + (high.curve[0] - low.curve[0]) * next - curve[0]
+            (curve[0], curve[1]) = (curve[0] + step, curve[1] + step)
+        }
+        return curve
     }
 
     private static func curve(_ ranked: [(level: Float, rank: Double)], hits: Double, parts: Double) -> [Float] {

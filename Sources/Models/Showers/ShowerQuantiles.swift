@@ -87,7 +87,8 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
                 observe(totals) { shower, _ in sums[shower][layer] }
             }
         let rings = ringCounts.enumerated().flatMap { layer, count in (0..<count).map { (layer, $0) } }
-        cells = PartQuantiles(groups: rings.count, wholes: range(sums.joined()), least: least) { group in
+        cells = PartQuantiles(groups: rings.count, wholes: range(sums.joined()), least: least, recentres: others != nil)
+        { group in
             let (layer, ring) = rings[group]
             return observe(sums.map { $0[layer] }, count: cellCounts[layer] / ringCounts[layer]) { shower, angle in
                 showers[shower][ranges[layer].lowerBound + angle * ringCounts[layer] + ring]
