@@ -321,7 +321,8 @@ extension RunConfiguration {
             "weight of the distribution-matching loss for the student; 0 = GAN alone"),
         ConfigurationKey(
             "distil.matchedFraction", \.distil.matchedFraction, .within(0.01...1),
-            "fraction of each microbatch in the distribution-matching loss and the critic's denoising loss, rounded up"),
+            "fraction of each microbatch in the distribution-matching loss and the critic's denoising loss, rounded up",
+            before: "1.0"),
         ConfigurationKey(
             "distil.regressionWeight", \.distil.regressionWeight, .notNegative,
             "weight of DMD's regression loss for the student; 0 = none, auto = 0.25 for one sampling step, 2 for several",
