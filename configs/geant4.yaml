@@ -1,5 +1,5 @@
 # Showers from Geant4 in a calorimeter with 6,480 cells. The student simulates a shower in one call of a small convolutional
-# network. These are the settings that `dmd2 run showers.h5 --minutes 10` chooses on two cores.
+# network. These are the settings of `dmd2 run showers.h5 --minutes 10` on two cores; its lengths depend on the machine.
 #
 #     dmd2 run geant4 --set data.source=showers.h5
 #     dmd2 sample runs/geant4 --images 10000 --output student.h5

@@ -49,6 +49,10 @@ package struct Certificate: Codable, Sendable, Equatable {
     package let differences: [String]
     /// True if nothing was found that chance cannot explain.
     package let passes: Bool
+    /// False if it passes with so few examples that a poor student could too. Files of earlier versions lack it.
+    package let conclusive: Bool?
+
+    private static let mostConclusiveAUC = 0.6
 
     init(
         separability: Separability, noiseFloor: Separability, observables: [Observable], groups: [Group],
@@ -57,10 +61,11 @@ package struct Certificate: Codable, Sendable, Equatable {
         (self.separability, self.noiseFloor) = (separability, noiseFloor)
         (self.observables, self.groups, self.differences) = (observables, groups, differences)
         passes = differences.isEmpty && separability.lowest <= max(0.5, noiseFloor.highest)
+        conclusive = !passes || separability.highest <= Self.mostConclusiveAUC
     }
 
     private enum CodingKeys: String, CodingKey {
-        case separability, observables, groups, differences, passes
+        case separability, observables, groups, differences, passes, conclusive
         case noiseFloor = "noise_floor"
     }
 
@@ -75,7 +80,7 @@ package struct Certificate: Codable, Sendable, Equatable {
     package func findings(on noun: String) -> [String] {
         if passes {
             return [
-                separability.highest <= 0.6
+                separability.highest <= Self.mostConclusiveAUC
                     ? "No test distinguishes the student's \(noun)s from real ones."
                     : String(
                         format:

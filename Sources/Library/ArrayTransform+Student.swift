@@ -34,7 +34,9 @@ extension ArrayTransform {
             return .argument("conditions: this student has learnt without data.conditions; give none")
         }
         let names = conditionLimits.map(\.name).listed()
-        return .argument("conditions: this student needs \(conditionCount) numbers for each example: \(names)")
+        let numbers = conditionCount == 1 ? "one number" : "\(conditionCount) numbers"
+        return .argument(
+            "conditions: this student needs \(numbers) for each example: \(names)")
     }
 
     /// The conditions that somebody has typed: numbers, and for a class its word. Throws: if one is neither.
@@ -90,7 +92,11 @@ extension ArrayTransform {
             let sizes = " (\(field.sizes.map(String.init).joined(separator: " x ")), the last dimension fastest)"
             return field.name + (words ?? (field.sizes.isEmpty ? "" : sizes))
         }
-        return ["Values:"] + values.map { "  " + $0 } + [conditionCount == 0 ? "No conditions." : "Conditions:"]
+        let grid = cellPlaces == nil ? layerQuantiles?.grid : nil
+        let order = grid.map { ["that is \($0[0]) layers x \($0[1]) angles x \($0[2]) radii"] } ?? []
+        return ["Values:"] + (values + order).map { "  " + $0 } + [
+            conditionCount == 0 ? "No conditions." : "Conditions:"
+        ]
             + conditionLimits.map { "  " + $0.text }
     }
 }

@@ -163,10 +163,10 @@ package struct Recipe {
             apply { $0.network.knowsAngles = !symmetry.turns }
             notes.append(
                 (symmetry.turns
-                    ? "turned showers are like the data"
+                    ? "the showers are symmetric under rotation about the axis"
                     : "the showers prefer some angles, so each gets weights of its own")
                     + (symmetry.mirrors
-                        ? "; they twist to neither side" : "; they twist to one side, which the network can learn"))
+                        ? "; they are mirror-symmetric" : "; they lack mirror symmetry, which the network can learn"))
         }
         if !run.data.transform.dividesEnergy, !run.teacher.isGiven {
             let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))

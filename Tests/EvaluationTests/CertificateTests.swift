@@ -9,7 +9,7 @@ struct CertificateTests {
 
     /// Draws examples; `change` alters the observables of one, given its class.
     private static func examples(
-        seed: UInt64, change: (_ observables: inout [Float], _ kind: Int) -> Void = { _, _ in }
+        seed: UInt64, count: Int = count, change: (_ observables: inout [Float], _ kind: Int) -> Void = { _, _ in }
     ) -> ObservedExamples {
         let noise = RandomStream(seed: seed, purpose: .evaluationNoise)
             .normal(Shape(count, 4), step: 0, firstSample: 0).elements
@@ -49,6 +49,18 @@ struct CertificateTests {
             return (2..<7).count { real.certificate(of: Self.examples(seed: 7 * data + $0)).passes }
         }
         #expect(passed.reduce(0, +) >= 19, "\(passed)")
+    }
+
+    @Test("With few examples, a pass is not conclusive", arguments: [20, 2500])
+    func conclusive(count: Int) {
+        let sets = (0..<3).map { Self.examples(seed: $0, count: count) }
+        let certificate = RealExamples(
+            data: sets[0], others: sets[1], names: Self.names, conditionNames: ["kind"], seed: 0
+        )
+        .certificate(of: sets[2])
+        #expect(certificate.passes && certificate.conclusive == (count > 20))
+        let failed = certificate.adding(["neighbouring cells"])
+        #expect(!failed.passes && failed.conclusive == true)
     }
 
     @Test("A classifier tells separate sets apart, and its interval holds the true value of shifted ones")

@@ -58,6 +58,23 @@ struct RingRunTests {
                 """, fileName: "showers.yaml", overrides: overrides)
     }
 
+    @Test("Cells or energies in GeV get a warning", arguments: [1, 1000] as [Float], [1, 1000] as [Float])
+    func units(cellUnit: Float, energyUnit: Float) throws {
+        let (path, showers) = (run.folder + "/units.h5", Self.showers(count: 162).flatMap(\.self))
+        let energy = showers.reduce(0, +) / energyUnit
+        try DurableFolder.create(run.folder)
+        try writeArrays(
+            to: path,
+            [
+                ("showers", [20, 6480], { $0.flatMap { _ in showers.map { $0 / cellUnit } } }),
+                ("incident_energies", [20], { $0.map { energy * (1 + Float($0) / 100) } }),
+            ])
+        let kind = try configuration("run", ["data.source=\(path)", "data.calorimeter=electrons"]).kind
+        let warnings = try kind.preparation(of: kind.open()).notes.filter { $0.hasPrefix("warning") }
+        #expect(warnings.contains { $0.contains("in GeV") } == (cellUnit > 1))
+        #expect(warnings.contains { $0.contains("one unit") } == (cellUnit != energyUnit))
+    }
+
     @Test("One, two and four ranks train the same student")
     func ranks() throws {
         let hashes = try [1, 2, 4].map { try runAllStages(configuration("run\($0)", []), ranks: $0) }

@@ -147,7 +147,7 @@ package struct ShowerQuantiles: Sendable, Equatable, Codable {
     /// The numbers of a shower.
     var width: Int { order + cellCounts.reduce(0, +) }
     /// Layers, angles and rings; nil if the layers differ.
-    var grid: [Int]? {
+    package var grid: [Int]? {
         guard let cells = cellCounts.first, let rings = ringCounts.first else { return nil }
         return cellCounts.allSatisfy { $0 == cells } && ringCounts.allSatisfy { $0 == rings }
             ? [cellCounts.count, cells / rings, rings] : nil

@@ -283,8 +283,16 @@ extension ArrayKind {
         let share = Self.visibleShare(of: sample)
         if !Self.plausibleShares.contains(share) {
             notes.append(
-                "the cells have \(NumberText.figure(share)) times \(arrays.conditionFields[0].name.onOneLine); check that the "
+                "warning: the cells have \(NumberText.figure(share)) times \(arrays.conditionFields[0].name.onOneLine); check that the "
                     + "first of data.conditions is the particle's energy, and that both have one unit, such as MeV")
+        }
+        if let threshold = calorimeter.challengeThreshold.map(Double.init) {
+            let hits = sample.lazy.flatMap(\.values).filter { $0 > 0 }
+            if hits.filter({ $0 < threshold }).reduce(0, +) > 0.01 * hits.reduce(0, +) {
+                notes.append(
+                    "warning: over 1% of the energy is in cells below \(NumberText.figure(threshold)) MeV, which the "
+                        + "evaluation empties in this detector; if the data are in GeV, multiply them by 1000")
+            }
         }
         let limit = Double(transform.negligible ?? 0)
         if sample.contains(where: { $0.values.contains { 0 < $0 && $0 < limit } }) {
