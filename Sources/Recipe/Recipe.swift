@@ -94,6 +94,7 @@ package struct Recipe {
         apply { [pace, budget, givenKeys] in
             Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
         }
+        if run.network.backbone == .rings { apply(Rules.lowerRatesOfLongShowerRun) }
         notes += summary(shape, count: count, weightCount: weightCount)
     }
 

@@ -215,6 +215,13 @@ package enum Rules {
         (run.distil.decayFraction, run.distil.criticDecayFraction) = (0.95, 0.2)
     }
 
+    /// At the rates of a short run, the discriminator of layers wins after 4,000 updates, and the student swings until they decay.
+    package static func lowerRatesOfLongShowerRun(_ run: inout RunConfiguration) {
+        let factor = min(1, pow(6000 / Double(run.distil.studentUpdates), 0.55))
+        run.distil.studentLearningRate = rounded(factor * run.distil.studentLearningRate)
+        run.distil.criticLearningRate = rounded(factor * run.distil.criticLearningRate)
+    }
+
     // MARK: - Time
 
     /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.

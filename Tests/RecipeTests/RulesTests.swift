@@ -121,6 +121,16 @@ struct RulesTests {
         #expect((run.teacher.steps == 1500) == !given.isEmpty)
     }
 
+    @Test("A long run of showers has lower rates", arguments: [(5700, 6e-4, 2e-3), (21_000, 3e-4, 1e-3)])
+    func longShowerRun(updates: Int, student: Double, critic: Double) {
+        var run = RunConfiguration(name: "")
+        (run.distil.studentUpdates, run.distil.studentLearningRate, run.distil.criticLearningRate) = (
+            updates, 6e-4, 2e-3
+        )
+        Rules.lowerRatesOfLongShowerRun(&run)
+        #expect((run.distil.studentLearningRate, run.distil.criticLearningRate) == (student, critic))
+    }
+
     @Test("A long run gives its classifier no more steps than it can use")
     func classifierSteps() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
