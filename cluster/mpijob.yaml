@@ -1,5 +1,6 @@
 # A run under Kubeflow's MPI operator (v2beta1): the launcher is the coordinator, the workers wait for it in sshd.
-#   kubectl create secret generic dmd2-keys --from-file=keys && kubectl apply -f cluster/mpijob.yaml
+#   dmd2 keys new keys && kubectl create secret generic dmd2-keys --from-file=keys/http.token
+#   kubectl apply -f cluster/mpijob.yaml
 # Change: image, claimName (a volume that all pods can write, ReadWriteMany), replicas, launch.ranks, the configuration.
 apiVersion: kubeflow.org/v2beta1
 kind: MPIJob
@@ -28,14 +29,15 @@ spec:
                 # At most one rank a worker: the operator's script names each once.
                 - --set=launch.ranks=4
                 - --set=launch.discoveryScript=/etc/mpi/discover_hosts.sh
-                - --set=coordinator.endpoint=tcp://0.0.0.0:5555
-                - --set=coordinator.keys=/keys
                 - --set=coordinator.address=$(POD_ADDRESS)
                 - --set=coordinator.httpEndpoint=0.0.0.0:9464
                 - --set=coordinator.httpToken=/keys/http.token
               env:
                 - name: POD_ADDRESS
                   valueFrom: {fieldRef: {fieldPath: status.podIP}}
+                # A launcher that is started again then ignores --fresh.
+                - name: DMD2_JOB
+                  valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-uid']"}}
               ports:
                 - {name: pages, containerPort: 9464}
               # Loading a large checkpoint is not a reason to be killed: the loop comes round meanwhile.

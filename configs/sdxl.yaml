@@ -37,7 +37,7 @@ teacher:
 # 5e-5. Its critic does not know the student's call: see distil.criticKnowsCall and distil.earlierCallLevels.
 distil:
   loraRank: 32                # 64 and loraAlpha 8 in the paper's recipe, which need 5 GB more
-  loraAlpha: 4                # loraRank 0 trains all weights; then use learning rates of 5e-7, and 44 GiB on each of 64 machines
+  loraAlpha: 4                # loraRank 0 trains all weights; then use learning rates of 5e-7, and 45 GiB on each of 64 machines
   studentUpdates: 2000        # 16 and 64 machines: 3800
   ratio: 5
   batch: 8                    # 16 machines: 64; 64 machines: 128

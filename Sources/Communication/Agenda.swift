@@ -6,8 +6,9 @@ import DMDKernels
 /// The thread that trains does the arithmetic, with its whole pool, whenever it calls ``advance()`` between two layers.
 package final class Agenda {
     private enum Item {
-        case work(() -> Void)
-        case operation(LinkOperation)
+        /// An operation that `overtakes` begins before work just ahead of it that `yields`.
+        case work(() -> Void, yields: Bool)
+        case operation(LinkOperation, overtakes: Bool)
     }
 
     private let link: any Link
@@ -24,9 +25,13 @@ package final class Agenda {
     /// True if nothing waits for its turn.
     package var isEmpty: Bool { items.isEmpty && later.isEmpty }
 
-    package func append(_ work: @escaping () -> Void) { later.append(.work(work)) }
+    package func append(yields: Bool = false, _ work: @escaping () -> Void) {
+        later.append(.work(work, yields: yields))
+    }
 
-    func append(_ operation: LinkOperation) { later.append(.operation(operation)) }
+    func append(_ operation: LinkOperation, overtakes: Bool = false) {
+        later.append(.operation(operation, overtakes: overtakes))
+    }
 
     /// Does what needs no waiting. ``finish(until:)`` throws what fails.
     package func advance() {
@@ -36,8 +41,8 @@ package final class Agenda {
         do { try link.wait() } catch { return failure = error }
         while let item = next() {
             switch item {
-            case .work(let work): work()
-            case .operation(let operation): return link.begin(operation)
+            case .work(let work, let yields): if perform(work, yields: yields) { return }
+            case .operation(let operation, _): return link.begin(operation)
             }
         }
     }
@@ -56,8 +61,9 @@ package final class Agenda {
             try waiting(link.wait)
             switch next() {
             case nil: return
-            case .work(let work): work()
-            case .operation(let operation): try waiting { () throws(CommunicationError) in try link.perform(operation) }
+            case .work(let work, let yields): _ = perform(work, yields: yields)
+            case .operation(let operation, _):
+                try waiting { () throws(CommunicationError) in try link.perform(operation) }
             }
         }
     }
@@ -66,6 +72,15 @@ package final class Agenda {
     package func abandon() {
         try? link.wait()
         (items, later) = ([], [])
+    }
+
+    /// Returns true if an operation has overtaken the work, and is under way.
+    private func perform(_ work: () -> Void, yields: Bool) -> Bool {
+        defer { work() }
+        guard yields, case .operation(let operation, overtakes: true) = items.last ?? later.first else { return false }
+        _ = next()
+        link.begin(operation)
+        return true
     }
 
     private func next() -> Item? {

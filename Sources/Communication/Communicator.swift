@@ -16,17 +16,14 @@ package protocol Communicator: AnyObject {
     /// The operations that this rank has entered.
     var collectives: CollectiveCounter { get }
 
+    /// Does the operations that the rank does not wait for.
+    var thread: LastingThread { get }
+
     /// Returns when every rank has called it.
     func barrier() throws(CommunicationError)
 
     /// Copies `bytes` of rank `root` over `bytes` of every other rank. The count is the same on all ranks.
     func broadcast(_ bytes: UnsafeMutableRawBufferPointer, from root: Int) throws(CommunicationError)
-
-    /// Completes a vector of which each rank holds one part.
-    ///
-    /// Rank r's part has `counts[r]` elements and follows the parts of the ranks before it. `counts` is the same on
-    /// all ranks and adds up to `values.count`. On return every rank has every part; its own is left in place.
-    func allGather(_ values: UnsafeMutableBufferPointer<Float>, counts: [Int]) throws(CommunicationError)
 
     /// Sends and receives any number of buffers, all at once: an all-to-all with a free layout and no packing.
     ///
@@ -37,9 +34,6 @@ package protocol Communicator: AnyObject {
     /// Replaces `values` by their element-wise sum over all ranks. The order of summation is not specified, but every
     /// rank gets the same bits.
     func allReduceSum(_ values: UnsafeMutableBufferPointer<Float>) throws(CommunicationError)
-
-    /// Returns the bytes of all ranks, in rank order, on rank 0, and an empty array elsewhere. Counts may differ.
-    func gather(_ bytes: [UInt8]) throws(CommunicationError) -> [[UInt8]]
 
     /// Leaves the group. This must be the last call.
     func finish() throws(CommunicationError)
@@ -62,6 +56,11 @@ package struct Transfer {
     }
 }
 
+/// Numbers that go from one rank to another, or to itself. Each of the two is asked only for its own memory.
+package typealias Move = (
+    from: Int, source: () -> UnsafeMutableBufferPointer<Float>, to: Int, target: () -> UnsafeMutableBufferPointer<Float>
+)
+
 extension Communicator {
     /// Copies `values` of rank `root` over `values` of every other rank. The count is the same on all ranks.
     package func broadcast(
@@ -77,6 +76,37 @@ extension Communicator {
         var result = rank == root ? message : [UInt8](repeating: 0, count: Int(byteCount))
         try withBytes(of: &result) { (bytes) throws(CommunicationError) in try broadcast(bytes, from: root) }
         return result
+    }
+
+    /// Returns the bytes of all ranks, in rank order, on rank 0, and an empty array elsewhere. Counts may differ.
+    package func gather(_ bytes: [UInt8]) throws(CommunicationError) -> [[UInt8]] {
+        func gathered(_ own: [UInt8], counts: [Int]) throws(CommunicationError) -> [[UInt8]] {
+            let buffers = (rank == 0 ? counts : [own.count]).map {
+                UnsafeMutableRawBufferPointer.allocate(byteCount: $0, alignment: 1)
+            }
+            defer { for buffer in buffers { buffer.deallocate() } }
+            buffers[0].copyBytes(from: own)
+            let transfers = buffers.enumerated().map { Transfer(peer: $0, bytes: $1) }
+            try exchange(sending: rank == 0 ? [] : transfers, receiving: Array(transfers.dropFirst()))
+            return rank == 0 ? buffers.map(Array.init) : []
+        }
+        let counts = try gathered(
+            withUnsafeBytes(of: bytes.count, Array.init), counts: Array(repeating: 8, count: size))
+        return try gathered(bytes, counts: counts.map { $0.withUnsafeBytes { $0.loadUnaligned(as: Int.self) } })
+    }
+
+    /// Carries out moves that all ranks list in the same order. A rank may leave out those that it has no part in.
+    package func move(_ moves: [Move]) throws(CommunicationError) {
+        var (sending, receiving) = ([Transfer](), [Transfer]())
+        for move in moves {
+            switch (move.from, move.to) {
+            case (rank, rank): _ = move.target().update(fromContentsOf: move.source())
+            case (rank, _): sending.append(Transfer(peer: move.to, values: move.source()))
+            case (_, rank): receiving.append(Transfer(peer: move.from, values: move.target()))
+            default: break
+            }
+        }
+        try exchange(sending: sending, receiving: receiving)
     }
 }
 
@@ -120,6 +150,7 @@ package final class SelfCommunicator: Communicator {
     package let size = 1
     /// Counts nothing: nobody waits for the only rank.
     package let collectives = CollectiveCounter()
+    package private(set) lazy var thread = LastingThread()
 
     package init() {}
 
@@ -128,9 +159,6 @@ package final class SelfCommunicator: Communicator {
 
     /// Leaves `bytes` as they are.
     package func broadcast(_ bytes: UnsafeMutableRawBufferPointer, from root: Int) {}
-
-    /// Leaves `values`, all of which is this rank's own part, as it is.
-    package func allGather(_ values: UnsafeMutableBufferPointer<Float>, counts: [Int]) {}
 
     /// Traps if there is anything to exchange, because there is no other rank.
     package func exchange(sending: [Transfer], receiving: [Transfer]) {
@@ -141,9 +169,6 @@ package final class SelfCommunicator: Communicator {
 
     /// Leaves `values` as they are.
     package func allReduceSum(_ values: UnsafeMutableBufferPointer<Float>) {}
-
-    /// Returns `bytes` alone.
-    package func gather(_ bytes: [UInt8]) -> [[UInt8]] { [bytes] }
 
     /// Does nothing, because there is no other rank.
     package func finish() {}

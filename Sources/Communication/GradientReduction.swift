@@ -32,7 +32,7 @@ package struct SummedNetwork {
 
 /// The sums over all microbatches of a batch.
 package struct GradientSum {
-    /// For a shared network, only this rank's runs are valid.
+    /// For a shared network, only this rank's parts are valid.
     package let gradient: ParameterValues
     /// That of the whole gradient of a shared network; otherwise nil.
     package let sumOfSquares: Double?
@@ -69,9 +69,13 @@ package final class GradientReduction {
         let network: Int
         /// The sums to add up, and those that leave: see ``sum(_:_:then:)``.
         let operands: [PartialSum], sums: [PartialSum]
-        var buckets: ArraySlice<[Range<Int>]>
+        /// The buckets whose gradient is final, in the order in which it became so, and how many have left.
+        var complete: [Int] = [], sentCount = 0
     }
     private var departure: Departure?
+    /// For each network, the order in which its buckets leave. It must be the same on all ranks, so it is that in which they
+    /// became complete in the sum before, on average.
+    private var orders: [[Int]]
 
     /// Traps unless `microbatchCount` is a power of two and at least the number of ranks.
     package init(_ mode: ReductionMode, of networks: [SummedNetwork], microbatchCount: Int, link: any Link) {
@@ -86,6 +90,7 @@ package final class GradientReduction {
             let all = (0..<rankCount).map { network.isShared ? network.ownership.pieces(of: $0) : [] }
             return (all[rank], all.map(\.count))
         }
+        orders = networks.map { $0.ownership.buckets.indices.reversed() }
         let buffers = ReductionBuffers(
             mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, link.machines, tree)
         free = (0..<buffers.sumCount).map { _ in Storage(unpooled: buffers.sumLength) }
@@ -114,11 +119,14 @@ package final class GradientReduction {
             let operands = Array(sums.suffix(mergeCount + 1))
             sums.removeLast(mergeCount)
             if microbatch == ownMicrobatches.last {
-                departure = Departure(
-                    network: index, operands: operands, sums: sums, buckets: network.ownership.buckets[...])
+                departure = Departure(network: index, operands: operands, sums: sums)
             }
             try network.arithmetic.accumulate(in: gradient) { metrics += try accumulate(microbatch, $0) }
-            if departure == nil { add(operands, in: 0..<network.elementCount, of: network) } else { send(from: 0) }
+            if departure == nil {
+                add(operands, in: 0..<network.elementCount, of: network)
+            } else {
+                send(except: RangeSet())
+            }
             free += operands.dropFirst().map(\.storage)
         }
         precondition(
@@ -139,9 +147,9 @@ package final class GradientReduction {
         }
     }
 
-    /// Learns that the gradient that is being computed will not change any more from this element on.
-    package func gradientIsComplete(of index: Int, from element: Int) {
-        if departure?.network == index, mode == .stable { send(from: element) }
+    /// Learns that only some elements of the gradient that is being computed can still change.
+    package func gradientIsComplete(of index: Int, except open: RangeSet<Int>) {
+        if departure?.network == index, mode == .stable { send(except: open) }
     }
 
     /// Adds each operand to the one before it, from the last on.
@@ -151,39 +159,53 @@ package final class GradientReduction {
         }
     }
 
-    /// Sends off the buckets that begin at or behind an element, from the last on.
-    private func send(from element: Int) {
-        guard let leaving = departure,
-            let first = leaving.buckets.firstIndex(where: { $0.elements.lowerBound >= element })
-        else { return }
-        let ready = leaving.buckets[first...]
-        departure?.buckets = leaving.buckets[..<first]
-        add(leaving.operands, in: ready.map(\.elements).elements, of: networks[leaving.network])
-        guard tree.rankCount > 1 else { return }
+    /// Sends off the complete buckets whose turn it is.
+    private func send(except open: RangeSet<Int>) {
+        guard var leaving = departure else { return }
+        let (network, order) = (networks[leaving.network], orders[leaving.network])
+        let buckets = network.ownership.buckets
+        leaving.complete += order.filter {
+            !leaving.complete.contains($0) && open.isDisjoint(RangeSet(buckets[$0].elements))
+        }
+        let ready = order[leaving.sentCount...].prefix(while: leaving.complete.contains).map { buckets[$0] }
+        leaving.sentCount += ready.count
+        departure = leaving
+        for elements in RangeSet(ready.map(\.elements)).ranges { add(leaving.operands, in: elements, of: network) }
+        guard tree.rankCount > 1, !ready.isEmpty else { return }
         let own = leaving.sums.map { sum in
             defer { sum.values.hasChangedOnHost() }
             return sum.values.onHost.buffer
         }
         guard mode == .stable else { return }
-        for bucket in ready.reversed() { routes.sum(bucket, of: own, staging: staging.buffer, agenda) }
+        for (turn, bucket) in zip((leaving.sentCount - ready.count)..., ready) {
+            // Buckets take turns at the two ends.
+            let start = turn.isMultiple(of: 2) ? 0 : staging.count - routes.receivedCount(bucket)
+            routes.sum(bucket, of: own, staging: .init(rebasing: staging.buffer[start...]), agenda)
+        }
     }
 
-    /// Plans that all ranks learn the metrics of all microbatches and the squares of all pieces, and add them up.
+    /// Plans that all ranks learn the metrics of all microbatches, the squares of all pieces and the turns of the buckets, and add
+    /// them up.
     private func share(
         _ metrics: [Float], of index: Int, _ gradient: ParameterValues, then use: @escaping (GradientSum) -> Void
     ) {
         let (network, pieces, rank, tree) = (networks[index], pieces[index], rank, tree)
-        let counts = pieces.counts.enumerated().map { $1 + tree.microbatches(of: $0).count * network.metricCount }
+        let turns = orders[index].indices.map { Double(departure?.complete.firstIndex(of: $0) ?? 0) }
+        let counts = pieces.counts.enumerated().map {
+            $1 + tree.microbatches(of: $0).count * network.metricCount + turns.count
+        }
         let memory = Tensor(uninitialized: Shape(2 * counts.reduce(0, +)))
         let parts = UnsafeMutableRawBufferPointer(memory.buffer).cut(into: counts.map { 8 * $0 })
         agenda.append {
             let squares = network.isShared ? network.arithmetic.sumsOfSquares(of: gradient, in: pieces.own) : []
-            (squares + metrics.map(Double.init)).withUnsafeBytes { parts[rank].copyMemory(from: $0) }
+            (squares + metrics.map(Double.init) + turns).withUnsafeBytes { parts[rank].copyMemory(from: $0) }
         }
         routes.gather(parts, agenda)
-        agenda.append {
+        agenda.append { [unowned self] in
             let figures = withExtendedLifetime(memory) { parts.map { Array($0.bindMemory(to: Double.self)) } }
-            let all = zip(figures, pieces.counts).flatMap { $0.dropFirst($1).map { Float($0) } }
+            let sums = turns.indices.map { bucket in figures.reduce(0) { $0 + $1[$1.count - turns.count + bucket] } }
+            orders[index].sort { sums[$0] < sums[$1] }
+            let all = zip(figures, pieces.counts).flatMap { $0.dropFirst($1).dropLast(turns.count).map { Float($0) } }
             let leaves = (0..<tree.microbatchCount).map { Subtree(level: 0, index: $0) }
             let metrics = leaves.merging(
                 leaves.map { Array(all[($0.index * network.metricCount)...].prefix(network.metricCount)) }
@@ -193,7 +215,7 @@ package final class GradientReduction {
         }
     }
 
-    /// Plans that every rank gets the other ranks' runs of a vector. With `rounding`, it must hold rounded values.
+    /// Plans that every rank gets the other ranks' parts of a vector. With `rounding`, it must hold rounded values.
     package func gather(_ vector: ParameterValues, of index: Int, rounding: WeightRounding? = nil) {
         for bucket in networks[index].ownership.buckets {
             guard let rounding else {
@@ -201,20 +223,20 @@ package final class GradientReduction {
                 continue
             }
             let parts = UnsafeMutableRawBufferPointer(staging.buffer).cut(into: bucket.map(rounding.byteCount))
-            func forSegments(
+            func forTensors(
                 of owner: Int, _ convert: (_ value: ActivationPointer, _ sent: ActivationPointer, Int) -> Void
             ) {
                 guard var place = parts[owner].baseAddress else { return }
-                for (elements, type) in rounding.segments(of: bucket[owner]) {
+                for (elements, type) in rounding.types(of: bucket[owner]) {
                     convert(vector[elements].onHost.activations, ActivationPointer(place, type), elements.count)
                     place += elements.count * type.byteCount
                 }
             }
-            agenda.append { [rank] in forSegments(of: rank) { Elementwise.convert($0, into: $1, count: $2) } }
+            agenda.append { [rank] in forTensors(of: rank) { Elementwise.convert($0, into: $1, count: $2) } }
             routes.gather(parts, agenda)
             agenda.append { [rank] in
                 for owner in bucket.indices where owner != rank {
-                    forSegments(of: owner) { Elementwise.convert($1, into: $0, count: $2) }
+                    forTensors(of: owner) { Elementwise.convert($1, into: $0, count: $2) }
                 }
             }
         }
@@ -236,7 +258,7 @@ package final class GradientReduction {
 package struct ReductionBuffers: Sendable, Equatable {
     /// The sums over some of a rank's own microbatches that exist at one time, and the floats of each.
     package let sumCount: Int, sumLength: Int
-    /// The floats of a bucket's parts that arrive from other ranks.
+    /// The floats of the parts that arrive from other ranks.
     package let stagingLength: Int
 
     package init(
@@ -249,7 +271,10 @@ package struct ReductionBuffers: Sendable, Equatable {
         sumLength = networks.map { $0.ownership.buckets.map(\.elements).elements.count }.max() ?? 0
         let routes = Routes(rank: rank, machines, tree)
         let lengths = networks.flatMap { ownership, rounding in
-            ownership.buckets.map { max(routes.receivedCount($0), (rounding?.byteCount(of: $0.elements) ?? 0) / 4) }
+            let underWay = min(2, machines.ranks.count, ownership.buckets.count)
+            return ownership.buckets.map {
+                max(underWay * routes.receivedCount($0), (rounding?.byteCount(of: $0.elements) ?? 0) / 4)
+            }
         }
         stagingLength = mode == .stable && tree.rankCount > 1 ? lengths.max() ?? 0 : 0
     }

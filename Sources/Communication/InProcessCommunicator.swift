@@ -6,6 +6,7 @@ package final class InProcessCommunicator: Communicator {
     package let rank: Int
     package let size: Int
     package let collectives = CollectiveCounter()
+    package let thread = LastingThread()
     private let meeting: MeetingPoint
 
     private init(rank: Int, meeting: MeetingPoint) {
@@ -50,18 +51,6 @@ package final class InProcessCommunicator: Communicator {
         try barrier()
     }
 
-    package func allGather(_ values: UnsafeMutableBufferPointer<Float>, counts: [Int]) throws(CommunicationError) {
-        let offers = try meet("all-gather", Offer(bytes: UnsafeMutableRawBufferPointer(values)))
-        var start = 0
-        for (peer, count) in counts.enumerated() {
-            let part = start..<start + count
-            let theirs = offers[peer].bytes.bindMemory(to: Float.self)
-            if peer != rank { _ = values[part].update(fromContentsOf: theirs[part]) }
-            start += count
-        }
-        try barrier()
-    }
-
     package func exchange(sending: [Transfer], receiving: [Transfer]) throws(CommunicationError) {
         let offers = try meet("exchange", Offer(transfers: sending))
         var waiting = offers.map { offer in offer.transfers.filter { $0.peer == rank }[...] }
@@ -89,11 +78,6 @@ package final class InProcessCommunicator: Communicator {
         _ = values.update(fromContentsOf: sum)
     }
 
-    package func gather(_ bytes: [UInt8]) throws(CommunicationError) -> [[UInt8]] {
-        let offers = try meet("gather", Offer(message: bytes))
-        return rank == 0 ? offers.map(\.message) : []
-    }
-
     package func abort(code: Int32) -> Never { endRank(code) }
 
     private func meet(_ operation: String, _ offer: Offer) throws(CommunicationError) -> [Offer] {
@@ -109,7 +93,6 @@ package final class InProcessCommunicator: Communicator {
 private struct Offer {
     var bytes = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     var transfers: [Transfer] = []
-    var message: [UInt8] = []
 }
 
 /// A barrier where all ranks wait for each other.

@@ -1,34 +1,4 @@
 import Glibc
-import Synchronization
-
-/// Which ranks share a machine. Only neighbours count as such, because only their microbatches are neighbours in the tree.
-package struct Machines: Sendable, Equatable {
-    /// The ranks of each machine.
-    package let ranks: [Range<Int>]
-    private let machineOfRank: [Int]
-
-    /// `names` has the machine of each rank.
-    package init(names: [some Equatable]) {
-        let starts = names.indices.filter { $0 == 0 || names[$0] != names[$0 - 1] }
-        ranks = zip(starts, starts.dropFirst() + [names.count]).map { $0..<$1 }
-        machineOfRank = ranks.enumerated().flatMap { repeatElement($0, count: $1.count) }
-    }
-
-    /// The last machine may have fewer ranks.
-    package init(rankCount: Int, ranksPerMachine: Int) {
-        self.init(names: (0..<rankCount).map { $0 / ranksPerMachine })
-    }
-
-    package var rankCount: Int { machineOfRank.count }
-
-    /// The ranks on the machine of a rank, itself included.
-    package func neighbours(of rank: Int) -> Range<Int> { ranks[machineOfRank[rank]] }
-
-    /// The rank of a machine through which all passes that `owner` sums or sends. On its own machine it is `owner`.
-    func proxy(of owner: Int, on machine: Range<Int>) -> Int {
-        machine.lowerBound + (owner - neighbours(of: owner).lowerBound) % machine.count
-    }
-}
 
 /// A collective operation of a ``Link``: see ``Communicator``.
 package enum LinkOperation {
@@ -74,27 +44,11 @@ package final class WallClock: LinkClock {
     }
 }
 
-/// The link of real ranks. An operation that the rank does not wait for gets a thread, because Open MPI moves data only while
-/// a thread is in it. Nobody else may use the communicator meanwhile.
+/// The link of real ranks. Nobody else may use the communicator while an operation is under way.
 package final class CommunicatorLink: Link {
     package let machines: Machines
     package let clock: any LinkClock = WallClock()
     private let communicator: any Communicator
-    private var running: (thread: pthread_t, job: Job)?
-
-    /// `@unchecked Sendable`: only its thread uses it, until that has been joined.
-    private final class Job: @unchecked Sendable {
-        let isDone = Atomic(false)
-        private let perform: () throws(CommunicationError) -> Void
-        private(set) var outcome: Result<Void, CommunicationError> = .success(())
-
-        init(_ perform: @escaping () throws(CommunicationError) -> Void) { self.perform = perform }
-
-        func run() {
-            outcome = Result(catching: perform)
-            isDone.store(true, ordering: .releasing)
-        }
-    }
 
     /// Without `machines`, all ranks are on one.
     package init(_ communicator: any Communicator, _ machines: Machines? = nil) {
@@ -105,19 +59,12 @@ package final class CommunicatorLink: Link {
     package var rank: Int { communicator.rank }
 
     package func begin(_ operation: LinkOperation) {
-        precondition(running == nil, "CommunicatorLink: a second operation begins before the first has ended")
-        let job = Job { () throws(CommunicationError) in try self.perform(operation) }
-        running = (startThread { job.run() }, job)
+        communicator.thread.begin { () throws(CommunicationError) in try self.perform(operation) }
     }
 
-    package var isBusy: Bool { running?.job.isDone.load(ordering: .acquiring) == false }
+    package var isBusy: Bool { communicator.thread.isBusy }
 
-    package func wait() throws(CommunicationError) {
-        guard let (thread, job) = running else { return }
-        pthread_join(thread, nil)
-        running = nil
-        try job.outcome.get()
-    }
+    package func wait() throws(CommunicationError) { try communicator.thread.wait() }
 
     package func perform(_ operation: LinkOperation) throws(CommunicationError) {
         switch operation {
@@ -125,24 +72,4 @@ package final class CommunicatorLink: Link {
         case .allReduceSum(let values): try communicator.allReduceSum(values)
         }
     }
-}
-
-private final class ThreadBody: Sendable {
-    let run: @Sendable () -> Void
-    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
-}
-
-/// The caller joins the thread.
-func startThread(_ run: @escaping @Sendable () -> Void) -> pthread_t {
-    var thread = pthread_t()
-    let body = Unmanaged.passRetained(ThreadBody(run)).toOpaque()
-    let code = pthread_create(
-        &thread, nil,
-        { argument in
-            guard let argument else { return nil }
-            Unmanaged<ThreadBody>.fromOpaque(argument).takeRetainedValue().run()
-            return nil
-        }, body)
-    precondition(code == 0, "a thread could not be started, error \(code)")
-    return thread
 }

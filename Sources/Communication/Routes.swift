@@ -1,7 +1,7 @@
 import DMDKernels
 import DMDTensors
 
-/// The ways of a rank's bytes: partial sums go to the owner of their run, and what it makes of them comes back to all.
+/// The ways of a rank's bytes: partial sums go to the owner of their part, and what it makes of them comes back to all.
 ///
 /// Both ways have two legs, one within a machine and one between machines. So a machine's link carries each element once
 /// in each direction, however many ranks it has. All additions are those of the ``MicrobatchTree``.
@@ -35,37 +35,39 @@ struct Routes {
     }
 
     /// Plans the sum of a bucket. `own` are this rank's partial sums of the whole network. Afterwards the first has the total of
-    /// this rank's run, and the rest of the bucket holds anything. `staging` has room for ``receivedCount(_:)``.
+    /// this rank's part, and the rest of the bucket holds anything. `staging` has room for ``receivedCount(_:)``.
+    ///
+    /// Between machines, a bucket already travels during the last additions of the one before it, so it needs another `staging`.
     func sum(_ bucket: [Range<Int>], of own: [Floats], staging: Floats, _ agenda: Agenda) {
         var (free, leg) = (staging[...], Leg())
-        func receive(_ subtrees: [Subtree], _ run: Range<Int>, from peer: Int) -> [Floats] {
+        func receive(_ subtrees: [Subtree], _ part: Range<Int>, from peer: Int) -> [Floats] {
             subtrees.map { _ in
-                let values = Floats(rebasing: free.prefix(run.count))
-                free = free.dropFirst(run.count)
+                let values = Floats(rebasing: free.prefix(part.count))
+                free = free.dropFirst(part.count)
                 leg.receiving.append(Transfer(peer: peer, values: values))
                 return values
             }
         }
-        func ownSums(_ run: Range<Int>) -> [Floats] { own.map { Floats(rebasing: $0[run]) } }
-        func merge(_ subtrees: [[Subtree]], _ sums: [Floats], of run: Range<Int>) -> [Floats] {
+        func ownSums(_ part: Range<Int>) -> [Floats] { own.map { Floats(rebasing: $0[part]) } }
+        func merge(_ subtrees: [[Subtree]], _ sums: [Floats], of part: Range<Int>) -> [Floats] {
             Array(subtrees.joined()).merging(sums) { left, right, parent in
                 // What was in the place of the total is an operand of this addition, or an earlier one has used it.
-                let sum = parent.microbatches.count == microbatchCount ? ownSums(run)[0] : left
+                let sum = parent.microbatches.count == microbatchCount ? ownSums(part)[0] : left
                 leg.additions.append((left, right, sum))
                 return sum
             }
         }
 
-        for (owner, run) in bucket.enumerated() {
+        for (owner, part) in bucket.enumerated() {
             let proxy = machines.proxy(of: owner, on: here)
-            if proxy != rank { leg.sending += ownSums(run).map { Transfer(peer: proxy, values: $0) } }
+            if proxy != rank { leg.sending += ownSums(part).map { Transfer(peer: proxy, values: $0) } }
         }
         let ofMachine = represented.map { owner in
-            let run = bucket[owner]
-            let sums = zip(here, subtreesOfRanks).flatMap { $0 == rank ? ownSums(run) : receive($1, run, from: $0) }
-            return (owner: owner, sums: merge(subtreesOfRanks, sums, of: run))
+            let part = bucket[owner]
+            let sums = zip(here, subtreesOfRanks).flatMap { $0 == rank ? ownSums(part) : receive($1, part, from: $0) }
+            return (owner: owner, sums: merge(subtreesOfRanks, sums, of: part))
         }
-        if hasNeighbours { leg.append(to: agenda) }
+        if hasNeighbours { leg.append(to: agenda, overtakes: true) }
         guard !others.isEmpty else { return }
 
         leg = Leg()
@@ -77,7 +79,7 @@ struct Routes {
             machine == here ? kept : receive(subtrees, bucket[rank], from: machines.proxy(of: rank, on: machine))
         }
         _ = merge(subtreesOfMachines, sums, of: bucket[rank])
-        leg.append(to: agenda)
+        leg.append(to: agenda, overtakes: true, yields: true)
     }
 
     /// Plans that every rank gets the part of every other.
@@ -107,10 +109,10 @@ private struct Leg {
     var sending: [Transfer] = [], receiving: [Transfer] = []
     var additions: [(left: Routes.Floats, right: Routes.Floats, sum: Routes.Floats)] = []
 
-    func append(to agenda: Agenda) {
-        agenda.append(.exchange(sending: sending, receiving: receiving))
+    func append(to agenda: Agenda, overtakes: Bool = false, yields: Bool = false) {
+        agenda.append(.exchange(sending: sending, receiving: receiving), overtakes: overtakes)
         guard !additions.isEmpty else { return }
-        agenda.append { [additions] in
+        agenda.append(yields: yields) { [additions] in
             let timer = OperationProfile.start(.reduction)
             defer { timer.stop() }
             for (left, right, sum) in additions where !sum.isEmpty {

@@ -14,6 +14,12 @@ extension Coordinator {
         let isStarting = supervisor.state == .launching && !membership.isComplete
         let unproven = unprovenHosts
         let host = culprit.rank.flatMap(placement.host(ofRank:))
+        if let named = culprit.host, !placement.hosts.contains(where: { $0.name == named }) {
+            // Open MPI 5 calls a machine as it calls itself.
+            culprit.host =
+                placement.hosts.first { $0.name.hasPrefix(named + ".") }?.name
+                ?? membership.members.values.min { $0.heardAt < $1.heardAt }?.host ?? named
+        }
         if let host = culprit.host {
             lose(host, at: now)
         } else if isStarting, culprit.reason != nil, let host, !provenHosts.contains(host), !isOwn(host) {
@@ -88,6 +94,7 @@ extension Coordinator {
 
     private mutating func lose(_ host: String, at now: Double) {
         provenHosts.remove(host)
+        losses[host, default: 0] += 1
         hosts.blame(host, isLost: true, at: now)
     }
 
@@ -118,22 +125,33 @@ extension Coordinator {
         let next = hosts.placement(at: now)
         supervisor.hostsSuffice = next != nil
         supervisor.saveProblem = checkpointProblem
-        return supervisor.handle(event, at: now).flatMap { effect -> [Effect] in
-            switch effect {
-            case .launch(let launchNumber):
-                return launch(launchNumber, on: next ?? placement, at: now) + [.supervise(effect)]
-            case .end(let status, let message):
-                time.note(.runEnded, at: now)
-                let lostState = supervisor.hasLostState ? true : nil
-                return [note(.runEnded(status: status, message: message, lostState: lostState)), .supervise(effect)]
-            case .kill:
-                return [.supervise(effect)]
+        let effects = supervisor.handle(event, at: now)
+        return announceWait(at: now)
+            + effects.flatMap { effect -> [Effect] in
+                switch effect {
+                case .launch(let launchNumber):
+                    return launch(launchNumber, on: next ?? placement, at: now) + [.supervise(effect)]
+                case .end(let status, let message):
+                    time.note(.runEnded, at: now)
+                    let lostState = supervisor.hasLostState ? true : nil
+                    return [
+                        note(.runEnded(status: status, message: message, lostState: lostState)), .supervise(effect),
+                    ]
+                case .kill:
+                    return [.supervise(effect)]
+                }
             }
-        }
+    }
+
+    private mutating func announceWait(at now: Double) -> [Effect] {
+        guard case .waitingForHosts = supervisor.state, !hasAnnouncedWait else { return [] }
+        hasAnnouncedWait = true
+        let line = (supervisor.lastCause.map { "\($0); " } ?? "") + waitingMessage(at: now)
+        return [note(.notice(text: line)), .announce(line)]
     }
 
     private mutating func launch(_ launchNumber: Int, on placement: RankPlacement, at now: Double) -> [Effect] {
-        let news = news(of: placement, replacing: self.placement)
+        let news = news(of: placement, replacing: self.placement, at: now)
         self.placement = placement
         hosts.launched()
         launchedHere = true
@@ -142,7 +160,7 @@ extension Coordinator {
         publishing = nil
         published = nil
         waitingRequest = nil
-        lastSeen = Heartbeat()
+        (lastSeen, stragglers, slowHosts) = (Heartbeat(), Stragglers(), [])
         (hasWorked, isRedoing) = (false, false)
         time.note(.launched, at: now)
         let place = placement.hosts.isEmpty ? "" : " on \(placement.description)"
@@ -155,11 +173,14 @@ extension Coordinator {
     }
 
     /// What to announce about a launch: why there is another one, and which hosts are left out. Nil if nothing is new.
-    private mutating func news(of placement: RankPlacement, replacing previous: RankPlacement) -> String? {
+    private mutating func news(of placement: RankPlacement, replacing previous: RankPlacement, at now: Double)
+        -> String?
+    {
+        let spare = hosts.reasonForSpareSlots(beside: placement, at: now)
         guard let cause = supervisor.lastCause else {
             guard placement.rankCount < hosts.maxRanks else { return nil }
             let ranks = "\(placement.rankCount) of \(counted(hosts.maxRanks, "rank"))"
-            return "only \(ranks), because the hosts have no more slots"
+            return "only \(ranks), because \(spare ?? "the hosts have no more slots")"
         }
         guard cause != announcedCause else { return nil }
         announcedCause = cause
@@ -167,6 +188,7 @@ extension Coordinator {
         let missing = previous.hosts.map(\.name).filter { !used.contains($0) }
         guard !missing.isEmpty else { return "restarted after: \(cause)" }
         return "\(cause); continuing without \(missing.joined(separator: ", ")), on \(used.joined(separator: ", "))"
+            + (spare.map { ", because \($0)" } ?? "")
     }
 
     /// Reports a suspended process that did not end the launch.

@@ -28,7 +28,7 @@ extension Coordinator {
             run: runName, state: shownState, launchNumber: launchNumber, pid: pid,
             restarts: .init(
                 used: supervisor.restartsUsed, budget: supervisor.restartBudget ?? 0, lastCause: supervisor.lastCause),
-            ranks: ranks(at: now), imagesPerSecond: lastSeenInStage?.imagesPerSecond ?? 0, message: message)
+            ranks: ranks(at: now), imagesPerSecond: lastSeenInStage?.imagesPerSecond ?? 0, message: message(at: now))
         status.goodput = Goodput(time, at: now)
         progress.describe(in: &status)
         if let speed = lastSeenInStage?.stepsPerSecond, speed > 0 {
@@ -36,7 +36,19 @@ extension Coordinator {
         }
         status.checkpoint = checkpoints.newest(at: now)
         status.checkpointProblem = checkpointProblem
+        status.slowRank = slowRank
+        let transports = Set(membership.members.values.compactMap(\.heartbeat.transport)).sorted()
+        if placement.hosts.count > 1, !transports.isEmpty { status.transport = transports.joined(separator: " and ") }
         return status
+    }
+
+    var slowRank: RunStatus.SlowRank? {
+        guard let rank = stragglers.slowest, let member = membership.members[rank] else { return nil }
+        return .init(rank: rank, host: member.host, slowdown: stragglers.slowdowns[rank, default: 1])
+    }
+
+    func waitingMessage(at now: Double) -> String {
+        "waiting up to \(Int(Supervisor.hostWaitSeconds)) s for \(hosts.lack(at: now))"
     }
 
     private func ranks(at now: Double) -> [RunStatus.Rank] {
@@ -46,7 +58,7 @@ extension Coordinator {
                 rank: rank, host: member.host, pid: member.pid,
                 step: member.heartbeat.stage == progress.scheduler?.declaration.name ? member.heartbeat.step : 0,
                 phase: member.heartbeat.phase, heartbeatAgeSeconds: age, suspected: age > limits.suspicion,
-                memory: member.heartbeat.memory)
+                memory: member.heartbeat.memory, slowdown: stragglers.slowdowns[rank])
         }
     }
 
@@ -64,13 +76,11 @@ extension Coordinator {
         }
     }
 
-    private var message: String {
+    private func message(at now: Double) -> String {
         switch supervisor.state {
         case .idle: "starting"
         case .launching: "waiting for \(placement.rankCount - membership.members.count) of \(placement.rankCount) ranks"
-        case .waitingForHosts:
-            "waiting up to \(Int(Supervisor.hostWaitSeconds)) s for hosts with slots for "
-                + "\(counted(hosts.minRanks, "rank"))"
+        case .waitingForHosts: waitingMessage(at: now)
         case .resizing(let reason): "finishing the granted steps and saving (\(reason))"
         case .running: supervisor.lastCause.map { "restarted after: \($0)" } ?? "running"
         case .draining: "finishing the granted steps and saving, then stopping"

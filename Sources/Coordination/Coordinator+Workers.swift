@@ -48,6 +48,9 @@ extension Coordinator {
     private mutating func heartbeat(rank: Int, _ heartbeat: Heartbeat, at now: Double) -> [Effect] {
         guard membership.heartbeat(rank: rank, heartbeat, at: now) else { return [.reply(.helloWanted)] }
         var effects = records(progress.noteMemory(of: heartbeat, rank: rank))
+        if let bytes = heartbeat.machineBytes, let host = placement.host(ofRank: rank) {
+            hosts.note(bytes: bytes, of: host)
+        }
         var number: Int?
         // A late heartbeat changes nothing. The answer does not confirm its metrics, so rank 0 sends them again.
         if rank == 0, heartbeat.progressCounter >= lastSeen.progressCounter {
@@ -56,7 +59,8 @@ extension Coordinator {
             let hadCollapsed = progress.collapse != nil
             effects += records(progress.note(heartbeat.metrics, launchNumber: launchNumber))
             effects += records(progress.advance(stage: heartbeat.stage, to: heartbeat.step, launchNumber: launchNumber))
-            effects += noteWork(at: now)
+            effects += noteWork(at: now) + comparePaces(at: now)
+            if heartbeat.phase == .training { hasTrained = true }
             if !hadCollapsed, let collapse = progress.collapse { effects += rollBack(collapse, at: now) }
             if let waitingRequest {
                 effects += window(waitingRequest.stage, from: waitingRequest.firstStep) { .tellRankZero($0) }
@@ -75,13 +79,21 @@ extension Coordinator {
         return effects + [.reply(.heartbeatSeen(number: number, isStopping: isStopping))]
     }
 
+    /// Looks for a slow rank, and announces its machine once, if there are others.
+    private mutating func comparePaces(at now: Double) -> [Effect] {
+        stragglers.note(microbatchSeconds: membership.members.compactMapValues(\.heartbeat.microbatchSeconds), at: now)
+        guard placement.hosts.count > 1, let slowRank, slowHosts.insert(slowRank.host).inserted else { return [] }
+        let line = "\(slowRank); look for other work on that machine, or take it off the list of hosts"
+        return [note(.notice(text: line)), .announce(line)]
+    }
+
     /// Notes when the launch does its first work, and when it has caught up with the launch before it.
     private mutating func noteWork(at now: Double) -> [Effect] {
         let isWorking = progress.hasStepped(in: launchNumber) || lastSeen.phase == .evaluating
         let stage = progress.scheduler?.declaration.name ?? ""
         if isWorking, !hasWorked {
             hasWorked = true
-            announcedCause = nil
+            (announcedCause, hasAnnouncedWait) = (nil, false)
             isRedoing = progress.isBehind
             time.note(.worked(isRedone: isRedoing), at: now)
             return [note(.firstStep(stage: stage, step: progress.step, redone: isRedoing))]

@@ -84,6 +84,15 @@ package struct Coordinator: Sendable {
     var time: TimeLedger
     var isRedoing = false
     var hasWorked = false
+    /// True once a launch of this coordinator has trained. It has then compared the prepared data with the originals.
+    package internal(set) var hasTrained = false
+    var stragglers = Stragglers()
+    /// The hosts that were announced as slow during this launch.
+    var slowHosts: Set<String> = []
+    /// How often each host was lost.
+    package internal(set) var losses: [String: Int] = [:]
+    /// True if a wait for hosts was announced since a launch last worked.
+    var hasAnnouncedWait = false
     /// Hosts from which ranks have been heard, and that have not been lost since.
     var provenHosts: Set<String> = []
     /// The names of the coordinator's own machine, which no launch has to reach.

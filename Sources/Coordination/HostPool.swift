@@ -7,13 +7,22 @@
 package struct HostPool: Equatable, Sendable {
     /// The limits for the number of ranks, and the wait before a restart for more of them.
     package struct Policy: Equatable, Sendable {
-        package var minRanks: Int
-        package var maxRanks: Int
+        /// What a launch may have, from the fewest ranks to the most.
+        package var sizes: [LaunchSize]
+        /// The memory of a host until its ranks have reported it; nil for enough.
+        package var assumedBytes: Int?
+        /// The memory of every host, whatever its ranks report.
+        package var givenBytes: Int?
         /// The seconds for which more ranks must have been possible before the run is restarted for them.
         package var growAfterSeconds: Double
 
+        package init(sizes: [LaunchSize], growAfterSeconds: Double) {
+            (self.sizes, self.growAfterSeconds) = (sizes, growAfterSeconds)
+        }
+
+        /// For any number of ranks in a range, whatever the memory.
         package init(minRanks: Int, maxRanks: Int, growAfterSeconds: Double) {
-            (self.minRanks, self.maxRanks, self.growAfterSeconds) = (minRanks, maxRanks, growAfterSeconds)
+            self.init(sizes: (minRanks...maxRanks).map { LaunchSize(ranks: $0) }, growAfterSeconds: growAfterSeconds)
         }
     }
 
@@ -40,6 +49,8 @@ package struct HostPool: Equatable, Sendable {
         var slots: Int
         /// Slots in the last poll, if they differ from those in force.
         var proposedSlots: Int?
+        /// Its memory, as its ranks have reported it.
+        var bytes: Int?
         var strikes = 0
         var nextQuarantineSeconds = HostPool.firstQuarantineSeconds
         var quarantinedUntil = -Double.infinity
@@ -66,9 +77,9 @@ package struct HostPool: Equatable, Sendable {
         hosts = Self.merged(found).map { Host(name: $0.name, slots: $0.slots) }
     }
 
-    package var minRanks: Int { policy.minRanks }
+    package var maxRanks: Int { policy.sizes.last?.ranks ?? 0 }
 
-    package var maxRanks: Int { policy.maxRanks }
+    package mutating func note(bytes: Int, of name: String) { change(name) { $0.bytes = bytes } }
 
     /// Takes in what the latest poll found. Hosts that are not in it have no slots.
     package mutating func found(_ list: [HostSlots]) {
@@ -118,34 +129,72 @@ package struct HostPool: Equatable, Sendable {
         if let index = hosts.firstIndex(where: { $0.name == name }) { body(&hosts[index]) }
     }
 
-    /// The hosts of the next launch; nil while there are too few slots.
+    /// The hosts of the largest launch for which they have slots and memory; nil if there is none.
     ///
-    /// Hosts in quarantine come last, in the order in which it ends. Only as many of them are used as the
-    /// smallest number of ranks needs.
+    /// Hosts in quarantine come last, in the order in which it ends. Only as many of them are used as any launch needs.
     package func placement(at now: Double) -> RankPlacement? {
-        guard isListed else { return RankPlacement(ranksHere: policy.maxRanks) }
-        let fewest = max(1, policy.minRanks)
-        var open = policy.maxRanks
-        var chosen: [HostSlots] = []
-        func choose(_ host: Host) {
-            let ranks = min(host.slots, open)
-            chosen.append(HostSlots(name: host.name, slots: ranks))
+        guard isListed else { return RankPlacement(ranksHere: maxRanks) }
+        let doubtful = hosts.filter { $0.quarantinedUntil > now && $0.neededFrom <= now }
+            .sorted { $0.quarantinedUntil < $1.quarantinedUntil }
+        for count in 0...doubtful.count {
+            let usable = trusted(at: now) + doubtful.prefix(count)
+            for size in policy.sizes.reversed() { if let placement = place(size, on: usable) { return placement } }
+        }
+        return nil
+    }
+
+    private func place(_ size: LaunchSize, on hosts: [Host]) -> RankPlacement? {
+        var (open, chosen) = (size.ranks, [HostSlots]())
+        for host in hosts {
+            let ranks = min(open, room(on: host, for: size))
+            if ranks > 0 { chosen.append(HostSlots(name: host.name, slots: ranks)) }
             open -= ranks
         }
-        for host in hosts where host.slots > 0 && host.quarantinedUntil <= now && open > 0 { choose(host) }
-        let doubtful = hosts.filter { $0.slots > 0 && $0.quarantinedUntil > now && $0.neededFrom <= now }
-        for host in doubtful.sorted(by: { $0.quarantinedUntil < $1.quarantinedUntil })
-        where policy.maxRanks - open < fewest { choose(host) }
-        let placement = RankPlacement(hosts: chosen)
-        return placement.rankCount >= fewest ? placement : nil
+        return open == 0 && !chosen.isEmpty ? RankPlacement(hosts: chosen) : nil
+    }
+
+    private func trusted(at now: Double) -> [Host] { hosts.filter { $0.slots > 0 && $0.quarantinedUntil <= now } }
+
+    private func bytes(of host: Host) -> Int { policy.givenBytes ?? host.bytes ?? policy.assumedBytes ?? .max }
+
+    /// The ranks of such a launch that a host can take.
+    private func room(on host: Host, for size: LaunchSize?) -> Int {
+        min(host.slots, bytes(of: host) / max(1, size?.rankBytes ?? 0))
+    }
+
+    /// What the run waits for while there is no ``placement(at:)``.
+    package func lack(at now: Double) -> String {
+        memoryShortage(at: now).map { "more hosts, because \($0)" }
+            ?? "hosts with slots for \(counted(policy.sizes.first?.ranks ?? 1, "rank"))"
+    }
+
+    /// Why a launch has fewer ranks than the slots and the configuration allow; nil if it has not.
+    package func reasonForSpareSlots(beside placement: RankPlacement, at now: Double) -> String? {
+        let possible = min(maxRanks, trusted(at: now).reduce(0) { $0 + $1.slots })
+        guard placement.rankCount < possible else { return nil }
+        return memoryShortage(at: now)
+            ?? "\(possible) ranks would share the microbatches unevenly, and be no faster than \(placement.rankCount)"
+    }
+
+    /// Why the largest launch that has slots does not fit; nil if it does, or if there is none.
+    private func memoryShortage(at now: Double) -> String? {
+        let hosts = trusted(at: now)
+        let slots = hosts.reduce(0) { $0 + $1.slots }
+        guard let size = policy.sizes.last(where: { $0.ranks <= slots }), place(size, on: hosts) == nil,
+            let host = hosts.first(where: { room(on: $0, for: size) < $0.slots })
+        else { return nil }
+        return
+            "in a launch of \(counted(size.ranks, "rank")), each needs \(size.rankBytes >> 20) MiB of memory, and \(host.name) has "
+            + "\(bytes(of: host) >> 20) MiB for \(counted(host.slots, "slot")) (launch.memoryGiB)"
     }
 
     /// Whether a launch that runs well should give way to one on other hosts. Ask regularly while it runs.
     package mutating func change(from current: RankPlacement, at now: Double) -> Change? {
         guard isListed else { return nil }
         let available = placement(at: now)
+        let size = policy.sizes.first { $0.ranks == current.rankCount }
         let isOverfull = current.hosts.contains { used in
-            (hosts.first { $0.name == used.name }?.slots ?? 0) < used.slots
+            (hosts.first { $0.name == used.name }.map { room(on: $0, for: size) } ?? 0) < used.slots
         }
         if isOverfull {
             moreRanksSince = nil

@@ -98,6 +98,12 @@ package struct Heartbeat: Codable, Equatable, Sendable {
     package var memory: MemoryUse?
     /// True while the rank waits for the compiler of a device, which can take minutes and cannot be interrupted.
     package var isCompiling: Bool?
+    /// The time in which it has lately computed a microbatch, without waiting for others.
+    package var microbatchSeconds: Double?
+    /// The memory that its machine has for the run.
+    package var machineBytes: Int?
+    /// What carries its data to other machines.
+    package var transport: String?
 
     package init(
         stage: String = "", step: Int = 0, totalSteps: Int = 0, phase: Phase = .starting, progressCounter: Int = 0,

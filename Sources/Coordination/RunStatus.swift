@@ -38,6 +38,19 @@ package struct RunStatus: Codable, Equatable, Sendable {
         package var suspected: Bool
         /// The memory of its process; nil if it has not said.
         @OrNull package var memory: MemoryUse?
+        /// Its time for a microbatch, over the median of the other ranks; nil outside of training.
+        @OrNull package var slowdown: Double?
+    }
+
+    /// The rank that the others wait for.
+    package struct SlowRank: Codable, Equatable, Sendable, CustomStringConvertible {
+        package var rank: Int
+        package var host: String
+        package var slowdown: Double
+
+        package var description: String {
+            "rank \(rank) on \(host) needs \((10 * slowdown).rounded() / 10) times as long as the others, which wait for it"
+        }
     }
 
     package struct Checkpoint: Codable, Equatable, Sendable {
@@ -102,6 +115,9 @@ package struct RunStatus: Codable, Equatable, Sendable {
     /// The student's health; nil before its first update.
     @OrNull package var health: StudentHealth?
     package var ranks: [Rank]
+    @OrNull package var slowRank: SlowRank?
+    /// What carries the data between machines; nil on a single one.
+    @OrNull package var transport: String?
     @OrNull package var checkpoint: Checkpoint?
     /// Why a later one could not be saved; nil if none failed since.
     @OrNull package var checkpointProblem: String?
@@ -115,7 +131,7 @@ package struct RunStatus: Codable, Equatable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case schemaVersion, run, state, pid, stage, stageIndex, stageCount, step, totalSteps, studentUpdates
         case criticUpdates, ratio, pendingRatio, imagesPerSecond, etaSeconds, losses, health, ranks, checkpoint
-        case checkpointProblem, restarts, goodput, message
+        case checkpointProblem, restarts, goodput, message, slowRank, transport
         case launchNumber = "generation"
     }
 

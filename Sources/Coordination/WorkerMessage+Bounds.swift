@@ -53,9 +53,11 @@ extension Heartbeat {
     fileprivate var problem: String? {
         // Empty before the first stage.
         guard stage.isEmpty || WorkerMessage.isStageName(stage) else { return "the name of the stage" }
+        guard transport?.utf8.count ?? 0 <= 128, machineBytes ?? 0 >= 0 else { return "the transport or the memory" }
         let counts = [step, totalSteps, progressCounter, collectives, number ?? 0]
         for count in counts where !(0...WorkerMessage.maximumCount).contains(count) { return "count \(count)" }
-        for value in [slowestStepSeconds, stepsPerSecond, imagesPerSecond] where !(0...1e12).contains(value) {
+        for value in [slowestStepSeconds, stepsPerSecond, imagesPerSecond, microbatchSeconds ?? 0]
+        where !(0...1e12).contains(value) {
             return "duration or speed \(value)"
         }
         for row in metrics where !(0...WorkerMessage.maximumCount).contains(row.step) {

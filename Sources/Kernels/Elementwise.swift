@@ -402,15 +402,3 @@ package enum Elementwise {
         }
     }
 }
-
-extension Elementwise {
-    /// `result = factor x` on the calling thread.
-    @inline(always)
-    static func scaleRun(
-        _ x: UnsafePointer<Float>, _ factor: Float, _ result: UnsafeMutablePointer<Float>, _ count: Int
-    ) {
-        Chunk.forEach(count) { offset, lanes in
-            Chunk.store(Chunk.load(x + offset, lanes) * factor, result + offset, lanes)
-        }
-    }
-}

@@ -64,24 +64,25 @@ package struct Variable {
 /// An operation with no tracked input records nothing. A step holds what its backward pass needs and lets go of it as
 /// soon as it has run. Threading: one thread.
 package final class Tape {
-    /// Each step, and `reach` when it was recorded.
-    private var steps: [(run: () -> Void, reach: Int)] = []
-    /// The end of the last weight that has been used, in its network's flat buffer.
-    private var reach = 0
-    /// Where the part of the gradient begins that the observer knows to be complete.
-    private var completeFrom = Int.max
+    private var steps: [() -> Void] = []
+    /// The elements of the tracked weights that these steps use. Only a tape with an observer keeps count.
+    package private(set) var usedWeights = RangeSet<Int>()
+    /// Each of these weights, and the first step that uses it.
+    private var firstUses: [(elements: Range<Int>, step: Int)] = []
+    /// The elements whose gradient can still change, as the observer knows it; nil for all.
+    private var open: RangeSet<Int>?
     /// That of the tracked weights.
     var observer: NetworkWeights.Observer?
 
     package init() {}
 
-    /// Notes that a coming step adds to the gradient of a weight that ends at this element.
-    func use(weightEndingAt end: Int) {
-        precondition(end <= completeFrom, "Tape: a weight is used whose gradient counts as complete")
-        reach = max(reach, end)
+    /// Notes that a coming step adds to the gradient of a weight.
+    func use(weight elements: Range<Int>) {
+        guard observer != nil, let first = elements.first, !usedWeights.contains(first) else { return }
+        precondition(open?.contains(first) != false, "Tape: a weight is used whose gradient counts as complete")
+        usedWeights.insert(contentsOf: elements)
+        firstUses.append((elements, steps.count))
     }
-
-    private func append(_ step: @escaping () -> Void) { steps.append((step, reach)) }
 
     /// An input whose gradient is wanted.
     package func input(_ value: Tensor) -> Variable { Variable(value, slot: GradientSlot(self)) }
@@ -97,7 +98,7 @@ package final class Tape {
     func record(_ value: Tensor, _ backward: @escaping (Tensor) -> Void) -> Variable {
         let slot = GradientSlot(self)
         // A result that nothing used has no gradient, and nothing flows on from it.
-        append {
+        steps.append {
             if let gradient = slot.take() { backward(gradient) }
         }
         return Variable(value, slot: slot)
@@ -106,7 +107,7 @@ package final class Tape {
     /// Records several results of one step. `backward` receives their gradients, nil where nothing used a result.
     func record(_ values: [Tensor], _ backward: @escaping ([Tensor?]) -> Void) -> [Variable] {
         let slots = values.map { _ in GradientSlot(self) }
-        append {
+        steps.append {
             let gradients = slots.map { $0.take() }
             if gradients.contains(where: { $0 != nil }) { backward(gradients) }
         }
@@ -115,10 +116,11 @@ package final class Tape {
 
     /// Runs the steps backwards from `seeds`: results and the derivative of the loss by each of them.
     ///
-    /// `isLast` promises that no later pass adds to the weights' gradient. Their observer then learns how much of it is complete.
+    /// `laterWeights` promises that later passes add only to the gradient of these elements: none, if this pass is the last. The
+    /// observer then learns how much of it is complete.
     ///
     /// Traps: if a seed is a constant or has another shape than its result.
-    package func backward(_ seeds: [(Variable, Tensor)], isLast: Bool = false) {
+    package func backward(_ seeds: [(Variable, Tensor)], laterWeights: RangeSet<Int>? = nil) {
         for (variable, gradient) in seeds {
             guard let slot = variable.slot else { preconditionFailure("Tape.backward: the seed is a constant") }
             precondition(
@@ -126,11 +128,15 @@ package final class Tape {
             slot.add(gradient)
         }
         while let step = steps.popLast() {
-            step.run()
-            if isLast { completeFrom = steps.last?.reach ?? 0 }
-            observer?(isLast ? completeFrom : nil)
+            step()
+            let openCount = firstUses.count
+            while let use = firstUses.last, use.step >= steps.count {
+                usedWeights.remove(contentsOf: firstUses.removeLast().elements)
+            }
+            let news = firstUses.count < openCount ? laterWeights?.union(usedWeights) : nil
+            open = news ?? open
+            observer?(news)
         }
-        (reach, completeFrom) = (0, .max)
     }
 }
 

@@ -37,25 +37,35 @@ struct SuperviseCommand: ParsableCommand {
     func run() throws {
         StandardStream.outliveReaders()
         if let problem = Failpoint.environmentProblem { throw CommandFailure(.usage, problem) }
+        // mpirun starts its daemons with srun. The step of a launch that has lost a node keeps its cores, so the next must share them.
+        setenv("SLURM_OVERLAP", "1", 0)
         let arguments = options.run.arguments(path: options.config, upTo: options.lastStage.until)
         let check = try RunCheck(asking: arguments + (goOn ? ["--go-on"] : []))
-        let configuration = try RunSettings.parse(yaml: check.configuration, fileName: options.config)
+        var configuration = try RunSettings.parse(yaml: check.configuration, fileName: options.config)
         let fresh = !goOn && options.run.beginsAgain(configuration)
         if fresh { EarlierLaunch.end(in: RunFolderLayout(configuration.run.folder)) }
         let hosts = HostDiscovery(configuration.launch)
         // The first look-up must succeed; later ones may fail.
         let found = try hosts?.find()
+        let ownKeys = RunFolderLayout(configuration.run.folder).ownKeys
+        if let found { configuration.coordinator = configuration.coordinator.completed(for: found, ownKeys: ownKeys) }
+        let makesKeys = configuration.coordinator.keys == ownKeys
         // Only the ranks of another machine can see its disk.
         let nodeFolder = hosts == nil ? NodeFolder(configuration.checkpoints, machine: ThisMachine.name) : nil
         try nodeFolder?.check()
-        let launch = try LaunchPlan(configuration: configuration, workerArguments: workerArguments(check))
-        let keys = try configuration.coordinator.keyFolder?.coordinatorKeys()
+        let launch = try LaunchPlan(
+            configuration: configuration, check,
+            workerArguments: workerArguments(check, keys: makesKeys ? ownKeys : nil))
         // The ranks would notice a fault in their keys only after their start.
         if hosts == nil { _ = try configuration.coordinator.keyFolder?.clientKeys(.worker) }
-        let socket = try Self.socket(configuration, keys: keys, fresh: fresh)
+        // A start that fails should leave no files, so the folder comes last, unless the socket's keys are in it.
+        let early: RouterSocket? = makesKeys ? nil : try Self.socket(configuration, fresh: fresh)
         let server = try statusServer(configuration.coordinator)
         try nodeFolder?.make()
         let folder = try OwnedRunFolder(configuration, recording: check.configuration, fresh: fresh)
+        if makesKeys { try KeyFolder(ownKeys).createIfUnusable() }
+        let socket = try early ?? Self.socket(configuration, fresh: fresh)
+        if options.run.fresh, !fresh, !goOn { tell("--fresh was for the first start of this job; the run continues") }
         check.notices.forEach(tell)
         if let steps = check.outgrownTeacherSteps, let notice = try folder.makeRoom(forTeacherAfter: steps) {
             tell(notice)
@@ -63,7 +73,7 @@ struct SuperviseCommand: ParsableCommand {
         let program = try CoordinatorProgram(
             configuration: configuration, hosts: hosts, folder: folder, launch: launch, socket: socket, server: server,
             finishesStop: goOn)
-        tell(launch.summary(rankBytes: check.rankBytes, slotsPerMachine: found?.map(\.slots).max()))
+        tell(launch.summary(slotsPerMachine: found?.map(\.slots).max()))
         if let host = configuration.coordinator.hostOutOfReach(found ?? []) {
             tell(
                 "\(host) cannot report to this machine, so the run will go on without it after two minutes; stop the run "
@@ -82,9 +92,8 @@ struct SuperviseCommand: ParsableCommand {
 
     /// A socket at the port where the ranks of a live launch look for their coordinator. Without such a launch, at the
     /// configured endpoint.
-    private static func socket(
-        _ configuration: RunSettings, keys: CoordinatorKeys?, fresh: Bool
-    ) throws -> RouterSocket {
+    private static func socket(_ configuration: RunSettings, fresh: Bool) throws -> RouterSocket {
+        let keys = try configuration.coordinator.keyFolder?.coordinatorKeys()
         let configured = try Endpoint(configuration.coordinator.endpoint)
         if !fresh, let known = EarlierLaunch.endpoint(in: RunFolderLayout(configuration.run.folder)),
             let port = try? Endpoint(known).port, let endpoint = try? Endpoint("tcp://\(configured.host):\(port)"),
@@ -98,10 +107,10 @@ struct SuperviseCommand: ParsableCommand {
 
     /// The workers read the same configuration, and find the same teacher or end. They never begin again from the
     /// start, because this program has done that already.
-    private func workerArguments(_ check: RunCheck) -> [String] {
+    private func workerArguments(_ check: RunCheck, keys: String?) -> [String] {
         var run = options.run
         run.fresh = false
-        run.overrides.assignments += check.workerSettings
+        run.overrides.assignments += check.workerSettings + (keys.map { ["coordinator.keys=\($0.yaml)"] } ?? [])
         return run.arguments(path: options.config, upTo: options.lastStage.until)
     }
 }

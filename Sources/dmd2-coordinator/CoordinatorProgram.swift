@@ -15,6 +15,7 @@ struct CoordinatorProgram: ~Copyable {
     private let server: StatusServer?
     private let processes: WorkerProcesses
     private let hosts: HostDiscovery?
+    private let lostHosts: LostHosts
     private let firstEvent: Coordinator.Event
     private let inbox: Inbox
     private var coordinator: RunCoordinator
@@ -49,7 +50,7 @@ struct CoordinatorProgram: ~Copyable {
         let earlier = try EarlierLaunch.adoptable(
             in: folder.layout, reachedAt: endpoint, plan: launch, journal: journal, finishesStop: finishesStop)
         let state = try Self.coordinator(
-            configuration, hosts: try hosts?.find(),
+            configuration, hosts: try hosts?.find(), sizes: launch.sizes,
             history: try journal.history(after: folder.layout.lastLoggedLaunch),
             resuming: try earlier.map { try journal.liveLaunch($0.order.launchNumber, on: $0.order.placement) })
         if let earlier { processes.adopt(earlier) }
@@ -60,7 +61,8 @@ struct CoordinatorProgram: ~Copyable {
                 logger.notice("\(line)")
                 tell(line)
             }, post: inbox.post)
-        hosts?.watch(inbox)
+        lostHosts = LostHosts(mpirun: launch.mpirun)
+        hosts?.watch(inbox, leavingOut: lostHosts)
         firstEvent = earlier == nil ? .started : .resumed
         // Commands may be given in another folder, so the path must be absolute.
         keys = configuration.coordinator.keyFolder.map { URL(fileURLWithPath: $0.path).path }
@@ -71,16 +73,17 @@ struct CoordinatorProgram: ~Copyable {
     }
 
     private static func coordinator(
-        _ configuration: RunSettings, hosts: [HostSlots]?, history: Coordinator.History, resuming: OrphanedLaunch?
+        _ configuration: RunSettings, hosts: [HostSlots]?, sizes: [LaunchSize], history: Coordinator.History,
+        resuming: OrphanedLaunch?
     ) throws -> Coordinator {
         let launch = configuration.launch
-        let pool =
-            hosts.map {
-                HostPool(
-                    $0,
-                    policy: .init(
-                        minRanks: launch.minRanks, maxRanks: launch.ranks, growAfterSeconds: launch.growAfterSeconds))
-            } ?? HostPool(ranksHere: launch.ranks)
+        var policy = HostPool.Policy(sizes: sizes, growAfterSeconds: launch.growAfterSeconds)
+        if launch.memoryGiB > 0 { policy.givenBytes = launch.memoryBytes }
+        // A login node says nothing about the others.
+        if hosts?.contains(where: { ThisMachine.answers(to: $0.name) }) == true {
+            policy.assumedBytes = launch.memoryBytes
+        }
+        let pool = hosts.map { HostPool($0, policy: policy) } ?? HostPool(ranksHere: launch.ranks)
         return Coordinator(
             runName: configuration.run.name, pid: getpid(), hosts: pool, ownHosts: ThisMachine.names,
             restartBudget: configuration.coordinator.maxRestartsWithoutProgress,
@@ -107,6 +110,7 @@ struct CoordinatorProgram: ~Copyable {
                 if let wish { try handle(wish == .stop ? .stopSignal : .killSignal, from: nil) }
             }
             try handle(.tick, from: nil)
+            lostHosts.note(coordinator.state.losses)
             observe()
             if let outcome {
                 try? FileManager.default.removeItem(atPath: folder.layout.coordinatorAddress)
@@ -227,7 +231,8 @@ struct CoordinatorProgram: ~Copyable {
         switch effect {
         case .launch(let launchNumber):
             rankZero = nil
-            processes.launch(launchNumber: launchNumber, on: coordinator.state.placement)
+            processes.launch(
+                launchNumber: launchNumber, on: coordinator.state.placement, isRestart: coordinator.state.hasTrained)
             announceAddress()
         case .kill(let launchNumber): processes.kill(launchNumber: launchNumber)
         case .end(let status, let message):

@@ -39,17 +39,58 @@ struct HostDiscovery: Sendable {
     }
 
     /// Looks up the hosts regularly on a thread of its own, and posts the results.
-    func watch(_ inbox: Inbox) {
+    func watch(_ inbox: Inbox, leavingOut lost: LostHosts) {
         Thread.detachNewThread {
             while true {
                 Thread.sleep(forTimeInterval: Self.pollSeconds)
-                do { inbox.post(.hostsFound(try find())) } catch { inbox.post(.hostsUnknown(reason: "\(error)")) }
+                do { inbox.post(.hostsFound(lost.removed(from: try find()))) } catch {
+                    inbox.post(.hostsUnknown(reason: "\(error)"))
+                }
             }
         }
     }
 
     /// Ends a running script, because nobody waits for its answer any more.
     func stop() { script?.end() }
+}
+
+/// Keeps a lost host out of the list until it answers again. To try it in a launch would interrupt all ranks. Threading: free.
+final class LostHosts: Sendable {
+    private struct State {
+        /// How often each host was lost, and after which of these losses it has answered.
+        var losses: [String: Int] = [:], answered: [String: Int] = [:]
+        var beingAsked: Set<String> = []
+    }
+
+    private let mpirun: MPIProgram
+    private let state = Mutex(State())
+    private static let pauseSeconds = 10.0
+
+    init(mpirun: MPIProgram) { self.mpirun = mpirun }
+
+    func note(_ losses: [String: Int]) { state.withLock { $0.losses = losses } }
+
+    /// The list without the lost hosts. Those that it had are asked in the background.
+    func removed(from hosts: [HostSlots]) -> [HostSlots] {
+        state.withLock { state in
+            hosts.filter { host in
+                guard let loss = state.losses[host.name], loss != state.answered[host.name] else { return true }
+                if state.beingAsked.insert(host.name).inserted {
+                    Thread.detachNewThread { self.ask(host.name, after: loss) }
+                }
+                return false
+            }
+        }
+    }
+
+    private func ask(_ host: String, after loss: Int) {
+        if mpirun.reaches(host) {
+            state.withLock { $0.answered[host] = loss }
+        } else {
+            Thread.sleep(forTimeInterval: Self.pauseSeconds)
+        }
+        state.withLock { _ = $0.beingAsked.remove(host) }
+    }
 }
 
 /// `launch.discoveryScript`, which prints the hosts of the run. Threading: free.
@@ -136,7 +177,7 @@ struct HostProbe {
         guard ["SLURM_JOBID", "OMPI_MCA_plm", "OMPI_MCA_plm_rsh_agent"].allSatisfy({ environment[$0] == nil }),
             let ssh = MPIProgram.findProgram("ssh")
         else { return nil }
-        let daemon = URL(fileURLWithPath: mpirun).deletingLastPathComponent().appendingPathComponent("orted").path
+        let daemon = MPIProgram.findProgram(mpirun.parentFolder + "/prted") ?? mpirun.parentFolder + "/orted"
         let calls = hosts.filter { !ThisMachine.answers(to: $0) }.compactMap { host -> (String, Process, Pipe)? in
             let (process, errors) = (Process(), Pipe())
             process.executableURL = URL(fileURLWithPath: ssh)

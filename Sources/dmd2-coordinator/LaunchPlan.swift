@@ -5,7 +5,9 @@ import Foundation
 /// How mpirun is called to start one launch of workers.
 struct LaunchPlan: Sendable {
     /// The mpirun program, looked up once.
-    let mpirun: String
+    let mpirun: MPIProgram
+    /// From the fewest ranks to the most.
+    let sizes: [LaunchSize]
     /// This program's file, which also runs as the monitor. It is looked up once, because it may be replaced while it
     /// runs.
     let monitor: String
@@ -14,18 +16,18 @@ struct LaunchPlan: Sendable {
     private let settings: LaunchConfiguration
 
     /// Finds mpirun and the worker beside this program. Throws an `MPIProgramError` or `MissingProgram`.
-    init(configuration: RunSettings, workerArguments: [String]) throws {
-        settings = configuration.launch
+    init(configuration: RunSettings, _ check: RunCheck, workerArguments: [String]) throws {
+        (settings, sizes) = (configuration.launch, check.sizes)
         self.workerArguments = workerArguments
-        mpirun = try MPIProgram.path(settings.mpirun)
+        mpirun = try MPIProgram(settings.mpirun, library: check.mpiLibrary)
         monitor = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         worker = try Installation.program("dmd2-worker")
     }
 
-    /// Describes the launch in one line. `rankBytes` is the predicted memory of a rank. `slotsPerMachine` is
+    /// Describes the launch in one line. `slotsPerMachine` is
     /// the largest number of ranks that a machine takes; nil if all ranks run here.
-    func summary(rankBytes: Int, slotsPerMachine: Int?) -> String {
-        let (ranks, threads) = (settings.ranks, settings.threadsPerRank)
+    func summary(slotsPerMachine: Int?) -> String {
+        let (ranks, threads, rankBytes) = (settings.ranks, settings.threadsPerRank, sizes.last?.rankBytes ?? 0)
         let cores = ThisMachine.coreCount
         let memory = settings.memoryBytes.map { " of \($0 >> 20) MiB" } ?? ""
         let ranksHere = min(ranks, slotsPerMachine ?? ranks)
@@ -51,39 +53,32 @@ struct LaunchPlan: Sendable {
         }
         return LaunchOrder(
             launchNumber: launchNumber, placement: placement, endpoint: endpoint,
-            command: [mpirun] + arguments(for: placement),
+            command: [mpirun.path] + arguments(for: placement),
             mark: "\(ControlEnvironment.launch)=\(identity)", scratchFolders: scratch)
     }
 
     /// True if a launch that was ordered earlier is one that this plan would order.
-    func wouldOrder(_ order: LaunchOrder) -> Bool { order.command == [mpirun] + arguments(for: order.placement) }
+    func wouldOrder(_ order: LaunchOrder) -> Bool { order.command == [mpirun.path] + arguments(for: order.placement) }
 
     /// Arguments for mpirun.
     private func arguments(for placement: RankPlacement) -> [String] {
-        var arguments = MPIProgram.arguments(placement)
-        arguments.append("--tag-output")
-        // Seconds between SIGTERM and SIGKILL. mpirun always waits this long, but a rank that must end has nothing to
-        // save.
-        arguments += ["--mca", "odls_base_sigkill_timeout", "0"]
-        // By default mpirun notices only after eight minutes that a machine was switched off.
-        for (name, value) in [("time", 10), ("intvl", 3), ("probes", 3)] {
-            arguments += ["--mca", "oob_tcp_keepalive_\(name)", "\(value)"]
-        }
-        let own = environment(endpoint: "", launchNumber: 0, on: placement).keys.sorted()
-        let variables = own + [ControlEnvironment.launch]
-        for variable in variables { arguments += ["-x", variable] }
-        return arguments + [worker] + workerArguments
+        let own = environment(endpoint: "", launchNumber: 0, on: placement, isRestart: false).keys
+        let forwarded =
+            placement.hosts.isEmpty ? [] : MPIProgram.forwardedVariables(of: ProcessInfo.processInfo.environment)
+        let variables = Set(own + forwarded + [ControlEnvironment.launch]).sorted()
+        return mpirun.arguments(placement) + mpirun.supervisedArguments + variables.flatMap { ["-x", $0] } + [worker]
+            + workerArguments
     }
 
     /// Variables that every rank needs.
-    func environment(endpoint: String, launchNumber: Int, on placement: RankPlacement) -> [String: String] {
-        var variables = [
+    func environment(endpoint: String, launchNumber: Int, on placement: RankPlacement, isRestart: Bool) -> [String:
+        String]
+    {
+        [
             ControlEnvironment.endpoint: endpoint, ControlEnvironment.launchNumber: "\(launchNumber)",
             ControlEnvironment.formerLaunchNumber: "\(launchNumber)", ControlEnvironment.hosts: placement.description,
             "OMP_NUM_THREADS": "\(settings.threadsPerRank)", Niceness.variable: "\(Niceness.own)",
+            ControlEnvironment.restart: isRestart ? "1" : "0",
         ]
-        // Which of the packaged workers all machines use.
-        variables["DMD2_MARCH"] = ProcessInfo.processInfo.environment["DMD2_MARCH"]
-        return variables
     }
 }

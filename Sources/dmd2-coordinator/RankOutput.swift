@@ -23,7 +23,8 @@ final class RankOutput: Sendable {
             default: return nil
             }
             self.rank = rank
-            text = String(line[line.index(after: colon)...])
+            // Open MPI 5 adds a space.
+            text = String(line[line.index(after: colon)...].trimmingPrefix(" "))
         }
     }
 

@@ -41,7 +41,7 @@ final class WorkerProcesses {
     var processGroup: pid_t { current?.record?.processGroup ?? 0 }
 
     /// Starts a launch and returns at once.
-    func launch(launchNumber: Int, on placement: RankPlacement) {
+    func launch(launchNumber: Int, on placement: RankPlacement, isRestart: Bool) {
         let logs = layout.logs(ofLaunch: launchNumber)
         current = Current(launchNumber: launchNumber, logs: logs)
         let order = plan.order(launchNumber: launchNumber, on: placement, endpoint: endpoint)
@@ -52,7 +52,8 @@ final class WorkerProcesses {
             inbox.post(.launchImpossible(.runFolderUnusable, reason: "\(logs): \(error)"))
             return
         }
-        let variables = plan.environment(endpoint: endpoint, launchNumber: launchNumber, on: placement)
+        let variables = plan.environment(
+            endpoint: endpoint, launchNumber: launchNumber, on: placement, isRestart: isRestart)
         let (inbox, monitor) = (self.inbox, plan.monitor)
         Task.detached {
             var options = PlatformOptions()

@@ -111,6 +111,11 @@ struct WorkerCommand: ParsableCommand {
     private func connect(
         _ configuration: inout RunConfiguration, _ lengths: StageLengths, _ communicator: any Communicator
     ) throws -> any ControlLink {
+        let folder = RunFolderLayout(configuration.run.folder)
+        if configuration.coordinator.keys == folder.ownKeys, !Worker.sees(folder.ownKeys) {
+            throw WorkerError.folderNotShared(
+                folder.path, by: ControlEnvironment.nodeName(ofRank: communicator.rank), writtenOn: "the coordinator")
+        }
         let link = try ControlEnvironment.coordinatorLink(
             of: communicator, keys: configuration.coordinator.keyFolder)
         if let link { return link }
@@ -118,8 +123,7 @@ struct WorkerCommand: ParsableCommand {
         TerminationSignals.startCounting()
         guard communicator.rank == 0 else {
             let launchNumber = try outcome(from: communicator)
-            let hash = try communicator.broadcast(message: [], from: 0)
-            configuration.teacher.weightsSHA256 = String(decoding: hash, as: UTF8.self)
+            configuration.teacher.weightsSHA256 = try communicator.broadcast(value: "")
             return UnheardRank(launchNumber: launchNumber)
         }
         let control: InProcessControl
@@ -137,24 +141,17 @@ struct WorkerCommand: ParsableCommand {
             }
             control = try InProcessControl(owning: folder, rankCount: communicator.size)
         } catch {
-            try tell(-RankFailure(error).status.rawValue, communicator)
+            _ = try communicator.broadcast(value: -RankFailure(error).status.rawValue)
             throw error
         }
-        try tell(Int32(control.launchNumber), communicator)
-        _ = try communicator.broadcast(message: Array(configuration.teacher.weightsSHA256.utf8), from: 0)
+        _ = try communicator.broadcast(value: control.launchNumber)
+        _ = try communicator.broadcast(value: configuration.teacher.weightsSHA256)
         return control
     }
 
-    /// Rank 0 tells the others the launch, or, as a negative number, the exit status of its failure.
-    private func tell(_ outcome: Int32, _ communicator: any Communicator) throws {
-        let bytes = (0..<4).map { UInt8(truncatingIfNeeded: outcome >> (8 * $0)) }
-        _ = try communicator.broadcast(message: bytes, from: 0)
-    }
-
-    /// Returns the launch that rank 0 began. Throws if rank 0 failed. It has then reported its failure itself.
+    /// Returns the launch that rank 0 began. If it failed, it has reported that, and sends its exit status as a negative number.
     private func outcome(from communicator: any Communicator) throws -> Int {
-        let bytes = try communicator.broadcast(message: [], from: 0)
-        let value = bytes.reversed().reduce(Int32(0)) { $0 << 8 | Int32($1) }
+        let value = try communicator.broadcast(value: Int32(0))
         guard value > 0 else {
             throw RankFailure(status: ExitStatus(rawValue: -value) ?? .unexpectedFailure, reason: "")
         }

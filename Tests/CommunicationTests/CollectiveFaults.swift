@@ -14,13 +14,6 @@ func collectiveFaults(_ communicator: some Communicator) throws -> [String] {
         expect(try communicator.broadcast(message: [], from: root) == [], "broadcast of nothing")
     }
 
-    // Rank r owns r elements, so that rank 0 owns none.
-    let counts = (0..<size).map { $0 }
-    let owners = counts.flatMap { Array(repeating: Float($0), count: $0) }
-    var gathered = owners.map { $0 == Float(rank) ? $0 : -1 }
-    try withFloats(of: &gathered) { try communicator.allGather($0, counts: counts) }
-    expect(gathered == owners, "all-gather")
-
     var sums = (0..<7).map { Float(rank * $0) }
     try withFloats(of: &sums) { try communicator.allReduceSum($0) }
     expect(sums == (0..<7).map { Float(size * (size - 1) / 2 * $0) }, "all-reduce")

@@ -73,7 +73,7 @@ struct GradientReductionTests {
         _ layout: ParameterLayout, _ precision: ElementType = .float32, on link: any Link
     ) -> (optimizer: NetworkOptimizer, reduction: GradientReduction) {
         var owner = Owner(rank: link.rank, of: link.machines.rankCount)
-        owner.runLength = 32
+        owner.partLength = 32
         let optimizer = NetworkOptimizer(
             NetworkWeights(layout, precision: precision), AdamWConfiguration(), keepsAverage: false, owner: owner)
         let network = SummedNetwork(optimizer, rankCount: owner.rankCount, metricCount: 1)
@@ -89,10 +89,10 @@ struct GradientReductionTests {
             step: 0, microbatches: 0..<16, elementCount: layout.elementCount + 1)
         let found = try InProcessCommunicator.run(rankCount: names.count) { communicator in
             let (optimizer, reduction) = Self.shared(
-                layout, on: CommunicatorLink(communicator, Machines(names: Array(names))))
+                layout, on: CommunicatorLink(communicator, Machines(names: names.map(String.init))))
             #expect(optimizer.ownership.buckets.count > 1)
             let sum = try MicrobatchGradients.reduce(step: 0, with: reduction, isEarly: isEarly)
-            let own = Array(optimizer.ownership.runs(of: communicator.rank).joined()) + [layout.elementCount]
+            let own = Array(optimizer.ownership.parts(of: communicator.rank).joined()) + [layout.elementCount]
             return own.allSatisfy { sum[$0] == expected[$0] }
         }
         #expect(!found.contains(false))
@@ -141,8 +141,8 @@ struct GradientReductionTests {
             try update(layout, on: link)
             return link.sentByteCount
         }
-        // A machine owns 192 of 768 elements, in 6 tensors, and has 4 microbatches. Squares and metrics have 8 bytes.
-        let ofMachine = 4 * (768 - 192) + 3 * 192 * precision.byteCount + 3 * 8 * (6 + 4)
+        // A machine owns 192 of 768 elements, in 6 tensors, and has 4 microbatches. Squares, metrics and the turns of its 6 parts have 8 bytes.
+        let ofMachine = 4 * (768 - 192) + 3 * 192 * precision.byteCount + 3 * 8 * (6 + 4 + 6)
         #expect(sent == [Int](repeating: ofMachine / ranksPerMachine, count: ranks))
 
         // The simulated link counts the same. Without latency, and at one byte a second, so is the time.
@@ -152,6 +152,34 @@ struct GradientReductionTests {
         try update(layout, on: simulated)
         #expect(simulated.sentByteCount == sent[1])
         #expect(simulated.clock.seconds == Double(ofMachine))
+    }
+
+    @Test("Ranks whose buckets become complete in different orders send them in the same one", arguments: [1, 2])
+    func orders(ranksPerMachine: Int) throws {
+        let sums = try InProcessCommunicator.run(rankCount: 4) { communicator in
+            let link = CommunicatorLink(communicator, Machines(rankCount: 4, ranksPerMachine: ranksPerMachine))
+            let (optimizer, reduction) = { ($0.optimizer, $0.reduction) }(Self.shared(Self.even, on: link))
+            var areRight: [Bool] = []
+            for step in 0..<3 {
+                try reduction.sum(0) { _, gradient in
+                    var open = RangeSet(0..<gradient.count)
+                    for turn in 0..<gradient.count {
+                        let element = (turn + 100 * (link.rank + step)) % gradient.count
+                        gradient.buffer[element] = Float(element)
+                        open.remove(contentsOf: element..<element + 1)
+                        reduction.gradientIsComplete(of: 0, except: open)
+                        reduction.agenda.advance()
+                    }
+                    return [1]
+                } then: { sum in
+                    let own = optimizer.ownership.parts(of: link.rank).joined()
+                    areRight.append(own.allSatisfy { sum.gradient.onHost.buffer[$0] == sum.metrics[0] * Float($0) })
+                }
+                try reduction.agenda.finish()
+            }
+            return areRight
+        }
+        #expect(sums.allSatisfy { $0 == [true, true, true] })
     }
 
     @Test("Buckets that leave during the backward pass take none of the rank's time")
@@ -166,7 +194,7 @@ struct GradientReductionTests {
             try reduction.sum(0) { _, gradient in
                 for element in (0..<gradient.count).reversed() {
                     clock.seconds += 4
-                    if isEarly { reduction.gradientIsComplete(of: 0, from: element) }
+                    if isEarly { reduction.gradientIsComplete(of: 0, except: RangeSet(0..<element)) }
                     reduction.agenda.advance()
                 }
                 return [0]
@@ -175,8 +203,8 @@ struct GradientReductionTests {
             try reduction.agenda.finish()
             return reduction.agenda.seconds
         }
-        // Of 12 buckets, each sends 128 bytes. Only the last cannot hide. Then 12 squares and 8 metrics follow.
-        #expect(try lostSeconds(isEarly: false) == 12 * 128 + 8 * 20)
-        #expect(try lostSeconds(isEarly: true) == 128 + 8 * 20)
+        // Of 12 buckets, each sends 128 bytes. Only the last cannot hide. Then 12 squares, 8 metrics and 12 turns follow.
+        #expect(try lostSeconds(isEarly: false) == 12 * 128 + 8 * 32)
+        #expect(try lostSeconds(isEarly: true) == 128 + 8 * 32)
     }
 }

@@ -7,7 +7,23 @@ import Testing
 /// The same laws over real MPI: this test bundle is started again under `mpirun`, where only `MPIRankTests` runs.
 @Suite(.serialized)
 struct MPITests {
-    @Test("Under mpirun every operation works and the stable sum has the naive tree's bits", arguments: 1...4)
+    /// Starts a program with a library between it and MPI, which aborts if a second thread calls any function.
+    private static let watch = #"""
+        library=$(mktemp)
+        {
+            echo 'long pthread_self(void), first; void abort(void); int puts(const char *);'
+            echo 'static void check(void) { if (!first) first = pthread_self(), puts("[watched]"); if (first != pthread_self()) abort(); }'
+            nm -Du "$0" | grep -o 'MPI_.*' | sed 's/.*/int P&();\
+                int &(long a, long b, long c, long d, long e, long f, long g) { check(); return P&(a, b, c, d, e, f, g); }/'
+        } | clang -w -shared -fPIC -x c -o "$library" - && LD_PRELOAD=$library "$0" "$@"
+        code=$?
+        rm "$library"
+        exit $code
+        """#
+
+    @Test(
+        "Under mpirun every operation works, one thread makes all calls, and the stable sum has the naive tree's bits",
+        arguments: 1...4)
     func ranks(rankCount: Int) throws {
         let job = Process()
         job.executableURL = URL(filePath: "/usr/bin/env")
@@ -16,7 +32,10 @@ struct MPITests {
         let bundle = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         job.arguments =
             ["mpirun", "--oversubscribe", "-n", "\(rankCount)"] + settings
-            + [bundle, "--testing-library", "swift-testing", "--filter", "CommunicationTests.MPIRankTests"]
+            + [
+                "sh", "-c", Self.watch, bundle, "--testing-library", "swift-testing", "--filter",
+                "CommunicationTests.MPIRankTests",
+            ]
         job.environment = ProcessInfo.processInfo.environment.merging([
             "OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1",
             MPIRankTests.rankCountVariable: "\(rankCount)",
@@ -28,7 +47,7 @@ struct MPITests {
         let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
         job.waitUntilExit()
         #expect(job.terminationStatus == 0, "\(text)")
-        #expect(text.components(separatedBy: "[rank passed]").count == rankCount + 1, "\(text)")
+        for sign in ["[watched]", "[rank passed]"] { #expect(text.ranges(of: sign).count == rankCount, "\(text)") }
     }
 }
 
@@ -41,14 +60,14 @@ struct MPIRankTests {
         "An MPI rank works", .enabled(if: expectedRankCount != nil, "the test of MPI jobs starts it under mpirun"))
     func rank() throws {
         // Five elements or bytes a message: every larger buffer travels in several pieces.
-        let communicator = try MPICommunicator(pieceCount: 5)
+        let communicator = try MPICommunicator(messageLength: 5)
         #expect(MPICommunicator.isLaunched)
         #expect(communicator.size == Self.expectedRankCount)
         #expect(try collectiveFaults(communicator) == [])
         for layout in [[3], [200, 5, 100, 28]].map(MicrobatchGradients.layout) {
             let expected = MicrobatchGradients.naiveSum(
                 step: 0, microbatches: 0..<8, elementCount: layout.elementCount + 1)
-            // On machines of two ranks, other threads call MPI too.
+            // On machines of two ranks, operations also go on in the background.
             let link = CommunicatorLink(communicator, Machines(rankCount: communicator.size, ranksPerMachine: 2))
             let stable = MicrobatchGradients.reduction(.stable, of: layout, microbatchCount: 8, link)
             #expect(try MicrobatchGradients.reduce(step: 0, with: stable, isEarly: true) == expected)

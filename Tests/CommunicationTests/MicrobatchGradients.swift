@@ -50,7 +50,7 @@ enum MicrobatchGradients {
             for element in (0..<gradient.count).reversed() {
                 gradient.buffer[element] += value(step: step, microbatch: microbatch, element: element)
                 guard isEarly else { continue }
-                reduction.gradientIsComplete(of: 0, from: element)
+                reduction.gradientIsComplete(of: 0, except: RangeSet(0..<element))
                 reduction.agenda.advance()
             }
             return [value(step: step, microbatch: microbatch, element: gradient.count)]

@@ -74,7 +74,9 @@ import Testing
 
     @Test("A person learns which machine cannot be used, and why, also if no launch has ever worked")
     func unusableMachine() {
-        for culprit in [Supervisor.Culprit(host: "k2.cluster"), .init(rank: 1, reason: "no libX.so"), .init()] {
+        for culprit in [
+            Supervisor.Culprit(host: "k2.cluster"), .init(host: "k2"), .init(rank: 1, reason: "no libX.so"), .init(),
+        ] {
             var (coordinator, first) = twoMachines()
             #expect(announcements(first) == [])
             let ended = Coordinator.Event.processesEnded(
@@ -85,6 +87,26 @@ import Testing
             #expect(lines.first?.hasSuffix("; continuing without k2.cluster, on k1.cluster") == true, "\(lines)")
             #expect(coordinator.status(at: 1).restarts.used == 0)
         }
+    }
+
+    @Test("A rank that stays slow is named once, and one that stumbles is not", arguments: [10, 60])
+    func slowRank(slowSeconds: Int) {
+        var (coordinator, lines) = (twoMachines().0, [String]())
+        for second in 0..<60 {
+            for rank in 0..<2 {
+                var heartbeat = Heartbeat(phase: .training, progressCounter: second)
+                heartbeat.microbatchSeconds = rank == 1 && second < slowSeconds ? 0.2 : 0.1
+                let message: WorkerMessage =
+                    second == 0 ? .hello(host: "", pid: 1, ranks: 2) : .heartbeat(heartbeat: heartbeat)
+                lines += announcements(
+                    coordinator.handle(
+                        .worker(.init(launchNumber: 1, rank: rank, message: message)), at: Double(second)))
+            }
+        }
+        let (status, stays) = (coordinator.status(at: 60), slowSeconds == 60)
+        #expect(lines.map { $0.hasPrefix("rank 1 on k2.cluster needs 2.0 times") } == (stays ? [true] : []))
+        #expect(status.slowRank?.host == (stays ? "k2.cluster" : nil))
+        #expect(status.ranks.map(\.slowdown) == (stays ? [0.5, 2] : [1, 1]))
     }
 
     @Test("The reason of a rank that refuses to start is the run's, with the name of its machine")

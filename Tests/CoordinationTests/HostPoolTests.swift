@@ -23,6 +23,33 @@ import Testing
         #expect(pool([]).placement(at: 0) == nil)
     }
 
+    @Test("A launch leaves out the ranks that would make no step shorter")
+    func evenSizes() throws {
+        let counts = LaunchSize.evenCounts(in: 20...64, microbatches: 128)
+        #expect(counts == [20, 22, 26, 32, 43, 64])
+        let pool = HostPool(
+            slots([("a", 63)]), policy: .init(sizes: counts.map { .init(ranks: $0) }, growAfterSeconds: 0))
+        let placement = try #require(pool.placement(at: 0))
+        #expect(pool.reasonForSpareSlots(beside: placement, at: 0)?.hasSuffix("no faster than 43") == true)
+    }
+
+    @Test("A launch fits into the memory that its hosts have reported, or the run waits and says why")
+    func memory() throws {
+        let sizes = [(2, 90), (3, 70), (4, 50)].map { LaunchSize(ranks: $0, rankBytes: $1 << 20) }
+        var pool = HostPool(slots([("a", 2), ("b", 1), ("c", 1)]), policy: .init(sizes: sizes, growAfterSeconds: 0))
+        let first = try #require(pool.placement(at: 0))
+        for (host, mebibytes) in [("a", 100), ("b", 60), ("c", 90)] { pool.note(bytes: mebibytes << 20, of: host) }
+        #expect(first.rankCount == 4)
+        #expect(pool.change(from: first, at: 0) == nil)
+        pool.blame("c", isLost: true, at: 0)
+        #expect(pool.placement(at: 1) == nil)
+        #expect(pool.lack(at: 1).contains("3 ranks, each needs 70 MiB of memory, and a has 100 MiB for 2 slots"))
+        #expect(pool.placement(at: 100) == first)
+        pool.note(bytes: 40 << 20, of: "b")
+        #expect(pool.change(from: first, at: 100) == .shrink(to: 2))
+        #expect(pool.placement(at: 100)?.description == "a:1,c:1")
+    }
+
     @Test("A change counts when two polls in a row agree on it")
     func debounce() {
         var pool = pool([("a", 2), ("b", 2)])

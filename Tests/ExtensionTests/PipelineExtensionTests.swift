@@ -15,6 +15,8 @@ struct PipelineExtensionTests {
 
     @Test("A model with another text encoder is distilled, and its student draws and becomes a folder")
     func otherTextEncoder() throws {
+        // The library sets the pool of the whole process, and other tests compare bits meanwhile.
+        Threads.count = 1
         LetterPipeline.registration
         let folder = FileManager.default.temporaryDirectory.appending(path: "letters-\(UUID())").path
         defer { try? FileManager.default.removeItem(atPath: folder) }

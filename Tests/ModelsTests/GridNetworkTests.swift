@@ -43,7 +43,8 @@ struct GridNetworkTests {
         }
         let (tape, gradient) = (Tape(), Tensor(repeating: 0, Shape(values.count)))
         let input = tape.input(x)
-        tape.backward([(output(input, .tracked(weights(values), on: tape, gradient: gradient)), probe)], isLast: true)
+        tape.backward(
+            [(output(input, .tracked(weights(values), on: tape, gradient: gradient)), probe)], laterWeights: RangeSet())
         let slope = Self.dot(gradient, direction) + (input.slot?.gradient.map { Self.dot($0, shift) } ?? .nan)
         func loss(_ step: Float) -> Double {
             let moved = blend(Variable(values), [1], Variable(direction), [step]).value

@@ -54,7 +54,7 @@ struct RingNetworkTests {
         let input = tape.input(Tensor(x, shape))
         tape.backward(
             [(Self.output(configuration, input, values, gradient: (tape, gradient)), Tensor(probe, shape))],
-            isLast: true)
+            laterWeights: RangeSet())
         let slope = Self.dot(gradient.elements, direction) + Self.dot(input.slot?.gradient?.elements ?? [.nan], shift)
         func loss(_ step: Float) -> Double {
             let moved = Variable(Tensor(zip(x, shift).map { $0 + step * $1 }, shape))

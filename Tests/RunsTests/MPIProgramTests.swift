@@ -1,3 +1,4 @@
+import DMDCoordination
 import DMDRuns
 import Testing
 
@@ -12,4 +13,33 @@ import Testing
             ("mpirun: unrecognized option '--version'\n", "not Open MPI's"), ("", "not Open MPI's"),
         ])
     func makers(text: String, maker: String?) { #expect(MPIProgram.otherMaker(versionText: text) == maker) }
+
+    @Test("An mpirun of another major version than the library is named")
+    func versions() {
+        let library = "Open MPI v4.1.4, package: Debian OpenMPI, ident: 4.1.4"
+        #expect(MPIProgram.misfit(versionText: "mpirun (Open MPI) 4.1.7\n", library: library) == nil)
+        #expect(
+            MPIProgram.misfit(versionText: "mpirun (Open MPI) 5.0.7\n", library: library)
+                == "that of Open MPI 5.0.7, but dmd2-worker has the library of 4.1.4")
+    }
+
+    @Test("Ranks get the variables of their libraries and of Hugging Face's cache, but no token")
+    func variables() {
+        let environment = [
+            "HF_HOME": "${SCRATCH}/hf", "SCRATCH": "/s", "HF_TOKEN": "x", "UCX_TLS": "rc", "FILE": "", "HOME": "/h",
+        ]
+        #expect(MPIProgram.forwardedVariables(of: environment) == ["HF_HOME", "SCRATCH", "UCX_TLS"])
+    }
+
+    @Test("Open MPI 5 names a killed rank in its own words")
+    func killedRank() {
+        var report = MPIRunReport(hosts: ["k1"])
+        let rule = String(repeating: "-", count: 74)
+        for line in [
+            rule, "prterun noticed that process rank 3 with PID 273 on node k1 exited on", "signal 9 (Killed).", rule,
+        ] {
+            report.take(line)
+        }
+        #expect(report.culprit.rank == 3 && report.words == "on k1")
+    }
 }

@@ -40,7 +40,7 @@ struct MuonTests {
         _ = LinearLayer(&layout, "narrow", inputs: 64, outputs: 4)
         let blocks = layout.entries.flatMap(Muon.blocks)
         #expect(blocks.map(\.rows) == [100, 100, 100])
-        let ownership = Ownership(layout, rankCount: rankCount, runLength: 1000, keepsMuonBlocks: true)
+        let ownership = Ownership(layout, rankCount: rankCount, partLength: 1000, keepsMuonBlocks: true)
         #expect(blocks.allSatisfy { ownership.owners(of: $0.elements).count == 1 })
     }
 }

@@ -93,25 +93,25 @@ import Testing
 }
 
 @Test(
-    "The last backward pass tells from where on the gradient is final, also with recomputed blocks and a weight used twice"
+    "The last backward pass tells which part of the gradient is final, also with recomputed blocks and a weight used twice"
 )
 private func completeGradient() {
     var layout = ParameterLayout()
     let layers = (0..<4).map { LinearLayer(&layout, "\($0)", inputs: 4, outputs: 4) }
     let (weights, tape) = (NetworkWeights(layout, seed: 1), Tape())
     let gradient = Tensor(repeating: 0, Shape(layout.elementCount))
-    var announced: [Int: [Float]] = [:]
-    weights.observer = { completeFrom in
-        if let completeFrom, announced[completeFrom] == nil { announced[completeFrom] = gradient.elements }
-    }
+    var announced: [(open: RangeSet<Int>, values: [Float])] = []
+    weights.observer = { if let open = $0 { announced.append((open, gradient.elements)) } }
     let bound = BoundWeights.tracked(weights, on: tape, gradient: gradient)
     let x = [0, 2, 1, 2, 3].reduce(Variable(Tensor([1, 2, 3, 4], Shape(1, 4)))) { x, index in
         recomputed([x], on: tape) { layers[index]($0[0], bound.recorded(on: $1)) }
     }
-    tape.backward([(x, Tensor(repeating: 1, x.shape))], isLast: true)
+    tape.backward([(x, Tensor(repeating: 1, x.shape))], laterWeights: RangeSet())
     // A layer has 16 weights and 4 biases, and takes 32 elements.
-    #expect(announced.keys.sorted() == [0, 20, 84])
-    for (start, values) in announced { #expect(values[start...] == gradient.elements[start...]) }
+    #expect(announced.map { news in (0..<4).filter { news.open.contains(32 * $0) } } == [[0, 1, 2], [0, 2], [0], []])
+    for (open, values) in announced {
+        #expect(Array(values.removingSubranges(open)) == Array(gradient.elements.removingSubranges(open)))
+    }
 }
 
 @Test(

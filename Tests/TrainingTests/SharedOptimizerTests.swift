@@ -27,10 +27,10 @@ struct SharedOptimizerTests {
         }
     }
 
-    /// With runs so short that the tiny networks have several buckets.
+    /// With parts so short that the tiny networks have several buckets.
     private static func owner(_ communicator: any Communicator) -> Owner {
         var owner = Owner(rank: communicator.rank, of: communicator.size)
-        owner.runLength = 4096
+        owner.partLength = 4096
         return owner
     }
 
@@ -51,7 +51,7 @@ struct SharedOptimizerTests {
             try InProcessCommunicator.run(rankCount: machines.count) { communicator in
                 try train(
                     makeStage(owner(communicator)), kinds.indices,
-                    CommunicatorLink(communicator, Machines(names: Array(machines))))
+                    CommunicatorLink(communicator, Machines(names: machines.map(String.init))))
             })
     }
 
@@ -81,6 +81,58 @@ struct SharedOptimizerTests {
         let results = try ["a", "aa", "abc", "aabb"].flatMap { try Self.train(on: $0, Self.inBFloat16) }
         #expect(Set(results).count == 1)
         #expect(try results[0] != Self.train(Self.inBFloat16(nil), Self.kinds.indices, Self.alone))
+    }
+
+    /// Weights away from their start, at which a network's output is zero.
+    private static func trained(_ layout: ParameterLayout, _ precision: ElementType) -> NetworkWeights {
+        let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(
+            Shape(1, layout.elementCount), step: 0, firstSample: 0)
+        let weights = NetworkWeights(layout, precision: precision, seed: 1)
+        weights.update { for index in $0.buffer.indices { $0.buffer[index] += 0.05 * noise.buffer[index] } }
+        return weights
+    }
+
+    /// With activations in float32, any processor takes the same path.
+    @Test(
+        "With rounded weights the critic starts as the teacher, and a distillation has the same bits on several machines",
+        arguments: Processor.hasBFloat16 ? [ElementType.float32, .bfloat16] : [.float32])
+    func distillationInBFloat16(activations: ElementType) throws {
+        let results = try ["a", "abb"].flatMap { machines in
+            try Self.train(on: machines) { owner in
+                var owner = owner
+                owner.roundedPrecision = activations
+                let run = Self.run { ($0.precision.student, $0.precision.critic) = (activations, activations) }
+                return DistillationStage(
+                    run.configuration.distil, denoiser: run.denoiser,
+                    trained: Self.trained(run.denoiser.layout, activations),
+                    precision: run.configuration.precision, classes: 10, images: try run.images(), seed: 1, owner: owner
+                )
+            }
+        }
+        #expect(Set(results).count == 1)
+        #expect(results[0].filter { $0.contains("loss.matching") }.map { $0.hasSuffix(" 0.0)") } == [true, false])
+    }
+
+    private static func steps(_ stage: any TrainingStage) -> StageSteps {
+        let slow = Interconnect(ranksPerNode: 1, linkBytesPerSecond: 1, latencySeconds: 1, memoryBytesPerSecond: 1)
+        return StageSteps(
+            stage, RunConfiguration(name: "test"), link: SimulatedLink(rank: 0, of: 2, slow, clock: VirtualClock()))
+    }
+
+    @Test("A breach of a rule of overlap traps")
+    func rulesOfOverlap() async {
+        await #expect(processExitsWith: .failure, "another step than the one that was named") {
+            let steps = Self.steps(try Self.run().distillationStage(owner: Owner(rank: 0, of: 2)))
+            _ = try? steps.take(0, .criticOnly, next: .criticOnly)
+            _ = try? steps.take(2, .criticOnly)
+        }
+        await #expect(processExitsWith: .failure, "a network is read while it travels") {
+            _ = try? Self.steps(LinearStage(Owner(rank: 0, of: 2), updated: [0, 0])).take(0, .single)
+        }
+        await #expect(processExitsWith: .failure, "whole weights outlive a step") {
+            let steps = Self.steps(LinearStage(Owner(rank: 0, of: 2)))
+            withExtendedLifetime(try? steps.result()) { _ = try? steps.take(0, .single) }
+        }
     }
 
     @Test(
@@ -130,8 +182,10 @@ private final class LinearStage: TrainingStage {
         LabelledImages(pixels: [0], labels: [0], height: 1, width: 1, channels: 1, classCount: 1), seed: 1)
     let networks: [TrainedNetwork]
     private let layers: [LinearLayer]
+    private let updated: [Int]
 
-    init(_ owner: Owner?) {
+    init(_ owner: Owner?, updated: [Int] = [0]) {
+        self.updated = updated
         var layout = ParameterLayout()
         // The ranks cut the matrices.
         layers = (0..<3).map { LinearLayer(&layout, "layer\($0)", inputs: 300, outputs: 300) }
@@ -144,14 +198,14 @@ private final class LinearStage: TrainingStage {
         ]
     }
 
-    func updates(of kind: StepKind) -> [Int] { [0] }
+    func updates(of kind: StepKind) -> [Int] { updated }
 
     func accumulate(network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor) -> [String: Float] {
         let tape = Tape()
         let weights = BoundWeights.tracked(networks[0].optimizer.weights, on: tape, gradient: gradient)
         let x = RandomStream(seed: 1, purpose: .teacherNoise).normal(Shape(1, 300), step: step, firstSample: microbatch)
         let y = layers.reduce(Variable(x)) { $1($0, weights) }
-        tape.backward([(y, y.value)], isLast: true)
+        tape.backward([(y, y.value)], laterWeights: RangeSet())
         return [:]
     }
 }

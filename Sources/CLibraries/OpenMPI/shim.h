@@ -9,6 +9,5 @@ static inline MPI_Datatype shim_mpi_byte(void) { return MPI_BYTE; }
 static inline MPI_Datatype shim_mpi_float(void) { return MPI_FLOAT; }
 static inline MPI_Op shim_mpi_sum(void) { return MPI_SUM; }
 static inline MPI_Errhandler shim_mpi_errors_return(void) { return MPI_ERRORS_RETURN; }
-static inline MPI_Status *shim_mpi_status_ignore(void) { return MPI_STATUS_IGNORE; }
 static inline MPI_Status *shim_mpi_statuses_ignore(void) { return MPI_STATUSES_IGNORE; }
 static inline void *shim_mpi_in_place(void) { return MPI_IN_PLACE; }

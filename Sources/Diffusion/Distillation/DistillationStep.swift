@@ -54,6 +54,8 @@ package struct DistillationStep: Sendable {
         package let realLogit: Float?, generatedLogit: Float?
         /// As `adversarialLoss`, of the head that reads observables.
         package let observableLoss: Float?
+        /// The elements of the critic on which the logits depend, if its weights have an observer.
+        package var discriminatorWeights: RangeSet<Int>?
     }
 
     package let critic: CriticNetwork
@@ -105,11 +107,12 @@ package struct DistillationStep: Sendable {
     }
 
     /// Adds the gradient of v L_DM + w L_GAN by the student's weights to `gradient`, and those of the losses on observables.
-    /// Losses without draws are left out.
+    /// Losses without draws are left out. `isLast` promises that nothing is added to the gradient afterwards.
     ///
     /// Traps: if all losses lack draws, as on a critic-only step.
     package func studentGradient(
-        _ draws: DistillationDraws, _ networks: Networks, shares: GradientShares = GradientShares(), gradient: Tensor
+        _ draws: DistillationDraws, _ networks: Networks, shares: GradientShares = GradientShares(), gradient: Tensor,
+        isLast: Bool = false
     ) -> StudentResult {
         let input = studentInput(draws, networks.student)
         let tape = Tape()
@@ -140,7 +143,7 @@ package struct DistillationStep: Sendable {
             preconditionFailure("studentGradient: the draws are of a critic-only step")
         }
         let imageGradient = weighted.dropFirst().reduce(first) { add($0, $1) }.value
-        tape.backward([(images, imageGradient)])
+        tape.backward([(images, imageGradient)], laterWeights: isLast ? RangeSet() : nil)
         return StudentResult(
             images: images.value, matching: matching?.result, adversarialLoss: adversarial?.loss,
             observedRows: observed.rows, norms: norms, imageGradient: imageGradient,
@@ -266,9 +269,11 @@ package struct DistillationStep: Sendable {
     /// Adds the gradient of L_denoising + w L_D by the critic's weights, head included, to `gradient`. Losses without
     /// draws are left out. This completes the gradient: nothing may be added to it afterwards.
     ///
-    /// `observedRows` are those of the images, if they are known already.
+    /// `observedRows` are those of the images, if they are known already. With the `discriminatorWeights` of an earlier result,
+    /// the gradient of all others is complete after the denoising loss.
     package func criticGradient(
-        _ draws: DistillationDraws, images: Tensor, observedRows: Tensor? = nil, _ networks: Networks, gradient: Tensor
+        _ draws: DistillationDraws, images: Tensor, observedRows: Tensor? = nil, _ networks: Networks, gradient: Tensor,
+        discriminatorWeights: RangeSet<Int>? = nil
     ) -> CriticResult {
         let tape = Tape()
         let weights = BoundWeights.tracked(networks.critic, on: tape, gradient: gradient)
@@ -281,7 +286,8 @@ package struct DistillationStep: Sendable {
                 noised(Variable(images), sigma: sigma, noise: draw.noise), sigma: sigma, condition: condition, weights)
             let loss = weightedSquaredError(
                 denoised.value, images, weights: criticLossWeights(sigma: sigma, denoiser.preconditioning))
-            tape.backward([(denoised, loss.gradient)], isLast: draws.fakeGAN == nil)
+            tape.backward(
+                [(denoised, loss.gradient)], laterWeights: draws.fakeGAN == nil ? RangeSet() : discriminatorWeights)
             return loss.loss
         }
         guard let real = draws.realGAN, let fake = draws.fakeGAN else {
@@ -289,6 +295,7 @@ package struct DistillationStep: Sendable {
                 denoisingLoss: denoisingLoss, adversarialLoss: nil, realLogit: nil, generatedLogit: nil,
                 observableLoss: observableLoss)
         }
+        var used = RangeSet<Int>()
         func judge(
             _ images: Tensor, _ condition: Condition, _ draw: NoiseDraw, _ target: AdversarialTarget
         ) -> (loss: Float, meanLogit: Float) {
@@ -297,14 +304,16 @@ package struct DistillationStep: Sendable {
             let logits = critic.logits(
                 noisy, sigma: sigma, condition: condition, call: draws.student.call, weights)
             let loss = adversarialLoss(logits.value, target, weight: criticGANWeight)
-            tape.backward([(logits, loss.gradient)], isLast: target == .generated)
+            used = tape.usedWeights
+            tape.backward([(logits, loss.gradient)], laterWeights: target == .generated ? RangeSet() : used)
             return (loss.loss, mean(logits.value))
         }
         let onReal = judge(draws.realImages, draws.realCondition, real, .real)
         let onGenerated = judge(images, draws.condition, fake, .generated)
         return CriticResult(
             denoisingLoss: denoisingLoss, adversarialLoss: onReal.loss + onGenerated.loss,
-            realLogit: onReal.meanLogit, generatedLogit: onGenerated.meanLogit, observableLoss: observableLoss)
+            realLogit: onReal.meanLogit, generatedLogit: onGenerated.meanLogit, observableLoss: observableLoss,
+            discriminatorWeights: used.isEmpty ? nil : used)
     }
 
     /// Trains the head that reads observables, if there is one.

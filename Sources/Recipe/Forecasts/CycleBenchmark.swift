@@ -110,7 +110,7 @@ package struct CycleBenchmark {
         if communicator.rank == 0 { profile = try OperationProfile.record(runCycles) } else { try runCycles() }
         let resident = ProcessMemory.peakResidentMebibytes
         let mean = seconds.reduce(0, +) / Double(cycles)
-        let reports = try communicator.gather(values: [Double(resident)] + seconds)
+        let reports = try communicator.gather(value: [Double(resident)] + seconds)
         guard communicator.rank == 0 else { return nil }
         let slowest = (1...cycles).map { number in reports.map { $0[number] }.max() ?? 0 }
         let perCycle = profile.mapValues { $0 / Double(cycles) }
@@ -173,22 +173,5 @@ package struct CycleBenchmark {
             }, height: network.resolution, width: network.resolution, channels: network.imageChannels,
             classCount: network.classes)
         return TrainingImages(images, seed: configuration.run.seed)
-    }
-}
-
-extension Communicator {
-    /// Gathers the numbers of all ranks on rank 0, in rank order. Other ranks get an empty array. Collective.
-    package func gather(values: [Double]) throws(CommunicationError) -> [[Double]] {
-        try gather(words: values.map(\.bitPattern)).map { $0.map(Double.init(bitPattern:)) }
-    }
-
-    /// Gathers the words of all ranks on rank 0, in rank order. Other ranks get an empty array. Collective.
-    package func gather(words: [UInt64]) throws(CommunicationError) -> [[UInt64]] {
-        let bytes = words.flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) } }
-        return try gather(bytes).map { bytes in
-            stride(from: 0, to: bytes.count, by: 8).map { start in
-                (0..<8).reduce(0) { $0 | UInt64(bytes[start + $1]) << (8 * UInt64($1)) }
-            }
-        }
     }
 }

@@ -75,7 +75,7 @@ package struct LaunchForecast: Encodable, Sendable {
         connection: Interconnect, nodeCores: Int, nodeBytes: Int?, data: DataForecast
     ) throws(LaunchForecastError) {
         let (settings, work) = (configuration.distil, StepWork(configuration))
-        let times = try RunTimes(configuration, work, measured, connection, nodeCores: nodeCores)
+        let times = try RunTimes(configuration, work, measured, connection, nodeCores: nodeCores, ranks: ranks)
         func cycle(_ ranks: Int) -> RunTimes.Step {
             times.distillation(studentUpdates: 1, criticUpdates: settings.ratio.typical, ranks: ranks)
         }

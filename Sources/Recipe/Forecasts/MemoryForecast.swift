@@ -74,7 +74,7 @@ package struct MemoryForecast: Sendable {
         }
         let largest = trained.max { $0.layout.elementCount < $1.layout.elementCount }?.name
         for (network, (ownership, rounding)) in zip(trained, summed) {
-            let (count, parts) = (network.layout.elementCount, network.layout.parts(rankCount: ranks))
+            let (count, parts) = (network.layout.elementCount, network.layout.shards(rankCount: ranks))
             let owned = configuration.sharesOptimizers ? ownership.largestCount : count
             bytes[network.name] = [
                 // Rounded weights need their exact ones beside them.
@@ -132,6 +132,33 @@ extension RunConfiguration {
             configuration, StepWork(configuration), ranks: launch.ranks, ranksPerNode: ranksPerNode,
             dataBytes: dataBytes
         ).total
+    }
+
+    /// The launches that this configuration may have. On one machine, that is only the one of `launch.ranks`.
+    ///
+    /// Throws: if none fits. With hosts, only `launch.memoryGiB` can tell that before the start.
+    package func launchSizes(dataBytes: Int) throws(MemoryShortage) -> [LaunchSize] {
+        guard launch.findsHosts() else {
+            return [
+                LaunchSize(
+                    ranks: launch.ranks, rankBytes: try checkMemory(ranksHere: launch.ranks, dataBytes: dataBytes))
+            ]
+        }
+        let configuration = onThisProcessor
+        let work = StepWork(configuration)
+        // Both are powers of two, so what is even for the smaller is even for the larger.
+        let microbatches = max(distil.microbatches, teacher.isGiven ? 1 : teacher.microbatches)
+        let sizes = LaunchSize.evenCounts(in: launch.minRanks...launch.ranks, microbatches: microbatches).map {
+            LaunchSize(
+                ranks: $0,
+                rankBytes: MemoryForecast(configuration, work, ranks: $0, ranksPerNode: 1, dataBytes: dataBytes).total)
+        }
+        if launch.memoryGiB > 0, let limit = launch.memoryBytes, let least = sizes.map(\.rankBytes).min(),
+            let shortage = MemoryShortage(ranks: 1, rankBytes: least, machineBytes: limit)
+        {
+            throw shortage
+        }
+        return sizes
     }
 
     /// Returns the bytes that a rank is predicted to need: see `MemoryForecast`. Throws a `MemoryShortage` if `ranks`

@@ -34,13 +34,15 @@ struct RunTimes {
     private let threads: Int, nodeCores: Int
     /// The seconds of a pass, without packing that serves several.
     private let seconds: [Pass: Double]
+    /// For launches on several machines, where updates travel behind the passes: what a simulated cycle does not hide, by ranks.
+    private var secondsBetweenPasses: [Int: Double] = [:]
 
     /// The speed of the memory in `connection` is replaced by the measured one.
     ///
     /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
     init(
         _ configuration: RunConfiguration, _ work: StepWork, _ measured: KernelBenchmark.Measurement,
-        _ connection: Interconnect, nodeCores: Int
+        _ connection: Interconnect, nodeCores: Int, ranks: [Int] = []
     ) throws(LaunchForecastError) {
         let rates = try KernelRates(measured, for: work)
         var connection = connection
@@ -64,6 +66,17 @@ struct RunTimes {
             seconds[row.pass] = row.milliseconds / 1e3 * growth
         }
         self.seconds = seconds
+        for count in ranks where count > connection.ranksPerNode {
+            // More than four microbatches on a rank take long to simulate, and hide little more.
+            var smaller = configuration
+            while smaller.distil.microbatches > 4 * count {
+                (smaller.distil.microbatches, smaller.distil.batch) = (
+                    smaller.distil.microbatches / 2, smaller.distil.batch / 2
+                )
+            }
+            let simulation = ScaleBenchmark(smaller, connection, work, rates, cycles: 1)
+            secondsBetweenPasses[count] = try? simulation.secondsBetweenPasses(ranks: count)
+        }
     }
 
     /// An update of the teacher, in its own training.
@@ -89,23 +102,23 @@ struct RunTimes {
     func distillation(studentUpdates: Int, criticUpdates: Int, ranks: Int) -> Step {
         let settings = configuration.distil
         let criticOnly = Double(criticUpdates - studentUpdates)
-        var sum = steps(
-            of: .distil, [.criticAndStudent: Double(studentUpdates), .criticOnly: criticOnly],
-            microbatches: settings.microbatches, ranks: ranks)
+        let counts: [StepKind: Double] = [.criticAndStudent: Double(studentUpdates), .criticOnly: criticOnly]
+        var sum = steps(of: .distil, counts, microbatches: settings.microbatches, ranks: ranks)
         // The student also draws the images of critic-only steps, and the input of its later calls.
         let (own, call) = (own(settings.microbatches, ranks), crowding(ranks) * seconds[.studentCall, default: 0])
         let rollouts = rolloutCalls(ranks: ranks)
         sum.passes += (criticOnly * own + Double(criticUpdates) * rollouts) * call
-        guard ranks > connection.ranksPerNode else { return sum }
-
-        // What travels meanwhile: see `StageSteps`. Gradients that leave during their own backward pass are not counted.
-        let networks = work.needs(of: .distil).networks
-        let transfers = networks.map { reduction(of: $0, settings.microbatches, ranks).transferSeconds }
-        let criticPasses = crowding(ranks) * own * seconds[.update(of: networks[1].name), default: 0]
-        let atStudent =
-            min(transfers[0], settings.criticPull > 0 ? 0 : criticPasses) + min(transfers[1], rollouts * call)
-        sum.reductions -= Double(studentUpdates) * atStudent + criticOnly * min(transfers[1], (rollouts + own) * call)
+        if let between = secondsBetweenPasses[ranks] {
+            let optimisers = work.needs(of: .distil).updates(counts).reduce(0) {
+                $0 + $1.1 * rates.updateSeconds(byteCount: updatedByteCount(of: $1.0, ranks: ranks))
+            }
+            sum.reductions = max(0, between * Double(criticUpdates) / Double(settings.ratio.typical) - optimisers)
+        }
         return sum
+    }
+
+    private func updatedByteCount(of network: StageNeeds.Network, ranks: Int) -> Int {
+        network.updateByteCount / (configuration.sharesOptimizers ? ranks : 1)
     }
 
     /// The mean number of calls in a step that make the input of the student's trained call, on the rank that has the most.
@@ -147,7 +160,7 @@ struct RunTimes {
             ? 0 : work.passes[pass, default: [:]].sum { $0.isPacking ? rates.seconds($0) : 0 }
         // The gradients of microbatches are set to zero, and added up.
         let gathering = 4 * network.layout.elementCount * Int(own + 3 * (own - 1))
-        let updated = network.updateByteCount / (configuration.sharesOptimizers ? ranks : 1)
+        let updated = updatedByteCount(of: network, ranks: ranks)
         let crowding = crowding(ranks)
         return Step(
             passes: crowding * (own * seconds[pass, default: 0] + packing),

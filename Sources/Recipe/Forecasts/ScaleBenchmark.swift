@@ -39,32 +39,32 @@ package struct ScaleBenchmark {
         cycles: Int
     ) throws(LaunchForecastError) {
         let work = StepWork(configuration)
-        (self.configuration, self.connection, self.cycles, self.work) = (configuration, connection, cycles, work)
-        rates = try measured.map { measured throws(LaunchForecastError) in try KernelRates(measured, for: work) }
+        let rates = try measured.map { measured throws(LaunchForecastError) in try KernelRates(measured, for: work) }
+        self.init(configuration, connection, work, rates, cycles: cycles)
+    }
+
+    init(
+        _ configuration: RunConfiguration, _ connection: Interconnect, _ work: StepWork, _ rates: KernelRates?,
+        cycles: Int
+    ) {
+        (self.configuration, self.connection, self.cycles) = (configuration, connection, cycles)
+        (self.work, self.rates) = (work, rates)
     }
 
     /// What a rank has done, step by step.
     private struct Record {
-        var seconds: [Double] = []
-        var passSeconds = 0.0
+        var seconds: [Double] = [], passSeconds: [Double] = []
+        var microbatches = 0
         var sentBytes = 0, tensorBytes = 0
     }
 
     /// Traps: if there are more ranks than microbatches.
     package func run(machines: Int) throws -> Row {
         let (ranks, settings) = (machines * connection.ranksPerNode, configuration.distil)
-        let tree = MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks)
-        // The last rank has the most microbatches. Those of a step train different calls of the student, which take different
-        // times. So the ranks before it are simulated too, until all calls occur. A step ends with the slowest.
-        let own = tree.microbatches(of: ranks - 1).count
-        let kinds = settings.meanRolloutCalls > 0 ? (settings.studentSigmas.count + own - 1) / own : 1
-        let simulated = (0..<ranks).suffix(kinds)
-        let records = try simulated.map { try record(rank: $0, of: ranks) }
-        let seconds = records[0].seconds.indices.reduce(0) { sum, step in
-            sum + (records.map { $0.seconds[step] }.max() ?? 0)
-        }
+        let records = try records(ranks: ranks)
+        let seconds = Self.slowest(records.map(\.seconds))
         let perMicrobatch =
-            records.reduce(0) { $0 + $1.passSeconds } / Double(simulated.map(tree.microbatches(of:)).joined().count)
+            records.flatMap(\.passSeconds).reduce(0, +) / Double(records.map(\.microbatches).reduce(0, +))
         let (cycle, passes) = (
             seconds / Double(cycles), perMicrobatch * Double(settings.microbatches) / Double(ranks * cycles)
         )
@@ -73,6 +73,27 @@ package struct ScaleBenchmark {
             efficiency: passes / cycle, machine_tflops: work.operationsPerCycle / cycle / Double(machines) / 1e12,
             sent_gigabytes: Double(records[0].sentBytes * connection.ranksPerNode) / Double(cycles) / 1e9,
             rank_mebibytes: (records.map(\.tensorBytes).max() ?? 0) >> 20)
+    }
+
+    /// The time of a cycle beyond the passes of the slowest ranks: additions, updates, and waiting for the link.
+    func secondsBetweenPasses(ranks: Int) throws -> Double {
+        let records = try records(ranks: ranks)
+        return (Self.slowest(records.map(\.seconds)) - Self.slowest(records.map(\.passSeconds))) / Double(cycles)
+    }
+
+    /// The time of all steps, if each ends with the slowest rank.
+    private static func slowest(_ seconds: [[Double]]) -> Double {
+        seconds[0].indices.reduce(0) { sum, step in sum + (seconds.map { $0[step] }.max() ?? 0) }
+    }
+
+    /// The last rank has the most microbatches. Those of a step train different calls of the student, which take different
+    /// times. So the ranks before it are simulated too, until all calls occur.
+    private func records(ranks: Int) throws -> [Record] {
+        let settings = configuration.distil
+        let own = MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks).microbatches(of: ranks - 1)
+            .count
+        let kinds = settings.meanRolloutCalls > 0 ? (settings.studentSigmas.count + own - 1) / own : 1
+        return try (0..<ranks).suffix(kinds).map { try record(rank: $0, of: ranks) }
     }
 
     private func record(rank: Int, of ranks: Int) throws -> Record {
@@ -104,14 +125,14 @@ package struct ScaleBenchmark {
         func kind(_ step: Int) -> StepKind { step.isMultiple(of: ratio) ? .criticAndStudent : .criticOnly }
         // The first step also packs the teacher and fills the pool.
         _ = try steps.take(0, kind(0), next: kind(1))
-        let (sent, spent) = (link.sentByteCount, steps.reduction.agenda.seconds)
-        var record = Record()
+        let (sent, agenda) = (link.sentByteCount, steps.reduction.agenda)
+        var record = Record(microbatches: steps.reduction.ownMicrobatches.count)
         for step in 1...ratio * cycles {
-            let start = link.clock.seconds
+            let (start, spent) = (link.clock.seconds, agenda.seconds)
             _ = try steps.take(step, kind(step), next: kind(step + 1))
             record.seconds.append(link.clock.seconds - start)
+            record.passSeconds.append(link.clock.seconds - start - (agenda.seconds - spent))
         }
-        record.passSeconds = record.seconds.reduce(0, +) - (steps.reduction.agenda.seconds - spent)
         record.sentBytes = link.sentByteCount - sent
         record.tensorBytes = StoragePool.allocatedByteCount + steps.reduction.buffers.byteCount
         return record

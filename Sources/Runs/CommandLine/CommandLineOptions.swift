@@ -32,9 +32,10 @@ package struct RunOptions: ParsableArguments {
             path: path, overrides: overrides.assignments + settings, stopAfter: stopAfter, fresh: fresh)
     }
 
-    /// True if the run starts over, as `--fresh` asks and a test run always does.
+    /// True if the run starts over, as `--fresh` asks and a test run always does. A job that is started again does not.
     package func beginsAgain(_ configuration: some ConfigurationFile) -> Bool {
-        fresh || configuration.isProbe(overrides: overrides.assignments, stopAfter)
+        (fresh || configuration.isProbe(overrides: overrides.assignments, stopAfter))
+            && BatchJob()?.hasBegun(RunFolderLayout(configuration.run.folder)) != true
     }
 
     /// The arguments that pass these options on to the next program, for the configuration at `path`. The run ends

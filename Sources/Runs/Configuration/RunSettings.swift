@@ -62,7 +62,7 @@ package struct RunSettings: ConfigurationFile {
                     + "two runs may then differ in rounding"),
             ConfigurationKey(
                 "launch.memoryGiB", \.launch.memoryGiB, .within(0...1e6),
-                "memory limit for all ranks of a machine, GiB; a run that needs more does not start; 0 = all memory"),
+                "memory limit for all ranks of a machine, GiB; no launch needs more; 0 = all memory"),
             ConfigurationKey("launch.mpirun", \.launch.mpirun, .notEmpty, "mpirun program, as a name or path"),
             ConfigurationKey(
                 "launch.device", \.launch.device, .notEmpty,
@@ -81,13 +81,14 @@ package struct RunSettings: ConfigurationFile {
     private static let coordinatorKeys = changeable([
         ConfigurationKey(
             "coordinator.endpoint", \.coordinator.endpoint, .endpoint,
-            "address on which the coordinator listens; * = any free port"),
+            "address on which the coordinator listens; * = any free port; with other machines among the hosts, the default means all interfaces"
+        ),
         ConfigurationKey(
             "coordinator.keys", \.coordinator.keys, .any,
-            "folder of CURVE keys; empty = no keys, and only this machine can connect", files: []),
+            "folder of CURVE keys; empty = none on one machine, and the run's own on several", files: []),
         ConfigurationKey(
             "coordinator.address", \.coordinator.address, .hostOrEmpty,
-            "host name or address at which workers reach the coordinator; empty = taken from the endpoint"),
+            "host name or address at which workers reach the coordinator; empty = taken from the endpoint or the hosts"),
         ConfigurationKey(
             "coordinator.httpEndpoint", \.coordinator.httpEndpoint, .httpEndpointOrEmpty,
             "address of the HTTP pages such as /metrics, for example 127.0.0.1:9464; empty = none"),
@@ -138,11 +139,12 @@ package struct RunSettings: ConfigurationFile {
         },
         ConfigurationRelation("coordinator.endpoint", ["coordinator.keys"]) {
             guard let endpoint = try? Endpoint($0.coordinator.endpoint), !endpoint.isLoopback else { return nil }
-            return $0.coordinator.keys.isEmpty ? MessagingError.notLoopback($0.coordinator.endpoint).description : nil
+            return $0.coordinator.keys.isEmpty && !$0.launch.findsHosts()
+                ? MessagingError.notLoopback($0.coordinator.endpoint).description : nil
         },
         ConfigurationRelation("coordinator.address", ["coordinator.endpoint"]) {
             guard !$0.coordinator.address.isEmpty, let endpoint = try? Endpoint($0.coordinator.endpoint),
-                endpoint.isLoopback
+                endpoint.isLoopback, !($0.launch.findsHosts() && $0.coordinator.hasDefaultEndpoint)
             else { return nil }
             return "coordinator.endpoint (\(endpoint)) accepts connections only from this machine; "
                 + "use tcp://0.0.0.0:* there, or leave coordinator.address out"
@@ -229,6 +231,22 @@ package struct CoordinatorConfiguration: Sendable, Equatable {
     /// The folder that `keys` names; nil without keys.
     package var keyFolder: KeyFolder? { keys.isEmpty ? nil : KeyFolder(keys) }
 
+    var hasDefaultEndpoint: Bool { endpoint == Self().endpoint }
+
+    /// These settings with what a run on these hosts needs, and nobody has set: an endpoint and an address that the hosts reach, and
+    /// with them `ownKeys`. This may ask the network.
+    package func completed(for hosts: [HostSlots], ownKeys: String) -> Self {
+        var settings = self
+        // An empty list will get hosts later.
+        if hasDefaultEndpoint, hosts.isEmpty || !hosts.allSatisfy({ Endpoint.isLoopback($0.name) }) {
+            settings.endpoint = "tcp://0.0.0.0:*"
+        }
+        guard let endpoint = try? Endpoint(settings.endpoint), !endpoint.isLoopback else { return settings }
+        if keys.isEmpty { settings.keys = ownKeys }
+        if address.isEmpty, endpoint.isEveryInterface { settings.address = ThisMachine.address(for: hosts.map(\.name)) }
+        return settings
+    }
+
     /// How clients reach a coordinator that listens at `bound`.
     package func reached(bound: Endpoint) -> Endpoint {
         if bound.isLoopback { return bound }
@@ -239,13 +257,13 @@ package struct CoordinatorConfiguration: Sendable, Equatable {
     /// Names the first host whose ranks cannot reach the coordinator, because it listens only on this machine. Nil if
     /// all can. This may ask the network.
     package func hostOutOfReach(_ hosts: [HostSlots]) -> String? {
-        guard let endpoint = try? Endpoint(endpoint), endpoint.isLoopback else { return nil }
+        guard !hasDefaultEndpoint, let endpoint = try? Endpoint(endpoint), endpoint.isLoopback else { return nil }
         return hosts.first { $0.slots > 0 && !ThisMachine.answers(to: $0.name) }?.name
     }
 
     /// What lets the ranks of other machines reach the coordinator.
     package static let reachAdvice =
-        "set coordinator.keys (dmd2 keys new FOLDER makes them) and coordinator.endpoint=tcp://0.0.0.0:*"
+        "set coordinator.endpoint=tcp://0.0.0.0:*"
 }
 
 /// The section `checkpoints`.

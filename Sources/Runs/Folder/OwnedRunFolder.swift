@@ -37,7 +37,12 @@ package final class OwnedRunFolder {
         layout = RunFolderLayout(path)
         self.retention = retention
         lock = try RunLock(path: layout.lock)
-        if fresh { try setAside() } else { try dropTornJournal() }
+        if fresh {
+            try setAside()
+            try BatchJob()?.noteBeginning(layout)
+        } else {
+            try dropTornJournal()
+        }
     }
 
     /// The folder may be a copy of a live run. If its journal was copied in the middle of a change, a new one begins, because the

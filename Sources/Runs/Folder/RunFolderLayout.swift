@@ -85,6 +85,12 @@ package struct RunFolderLayout: Sendable, Equatable {
         return names.filter { $0.hasPrefix(Self.logsPrefix) }.compactMap { Int($0.dropFirst(Self.logsPrefix.count)) }
             .max() ?? 0
     }
+    /// The keys that a run on several machines makes for itself.
+    package var ownKeys: String { path + "/own-keys" }
+    /// The name of the ``BatchJob`` that began the run with `--fresh`.
+    var job: String { path + "/job" }
+    /// What spares a restart a pass over the data. It may be removed.
+    package var cache: String { path + "/cache" }
     /// The lock file, which the owner of the run holds.
     package var lock: String { path + "/" + Self.lockName }
     /// The folder for the run that the last fresh start moved aside.

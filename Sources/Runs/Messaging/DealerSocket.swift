@@ -94,6 +94,11 @@ package enum ControlEnvironment {
     /// Variable that tells the processes of one launch from all others on a machine.
     package static let launch = "DMD2_LAUNCH"
 
+    /// Variable that is 1 if an earlier launch of the same coordinator has trained.
+    package static let restart = "DMD2_RESTART"
+
+    package static var isRestart: Bool { ProcessInfo.processInfo.environment[restart] == "1" }
+
     /// True if a coordinator launched this process.
     package static var hasCoordinator: Bool { ProcessInfo.processInfo.environment[endpoint] != nil }
 

@@ -41,6 +41,14 @@ package struct KeyFolder: Sendable, Equatable {
         try SecretFile.create("\(path)/http.token", containing: digits.joined())
     }
 
+    /// Makes new keys, unless the folder has usable ones that nobody else can read.
+    package func createIfUnusable() throws {
+        let isUsable = (try? coordinatorKeys()) != nil && KeyRole.allCases.allSatisfy { (try? clientKeys($0)) != nil }
+        if isUsable { return }
+        try AtomicFile.remove(path)
+        try create()
+    }
+
     /// The keys that the coordinator needs.
     package func coordinatorKeys() throws(SecretFileError) -> CoordinatorKeys {
         try SecretFile.checkFolder(path)

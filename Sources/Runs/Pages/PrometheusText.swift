@@ -49,11 +49,19 @@ package struct PrometheusText {
     }
 
     private mutating func describeRanks(_ status: RunStatus) {
-        func samples(_ value: (RunStatus.Rank) -> Double) -> [Sample] {
-            status.ranks.map { ([("rank", "\($0.rank)"), ("host", $0.host)], value($0)) }
+        func samples(_ value: (RunStatus.Rank) -> Double?) -> [Sample] {
+            status.ranks.compactMap { rank in value(rank).map { ([("rank", "\(rank.rank)"), ("host", rank.host)], $0) }
+            }
         }
         gauge("rank_step", "Completed steps of the stage, by rank.", samples { Double($0.step) })
         gauge("heartbeat_age_seconds", "Seconds since the last message from a rank.", samples(\.heartbeatAgeSeconds))
+        gauge("rank_slowdown", "A rank's time for a microbatch, over the median of the others.", samples(\.slowdown))
+        gauge(
+            "slow_rank", "The slowdown of the rank that holds up the others, if one does.",
+            samples { $0.rank == status.slowRank?.rank ? $0.slowdown : nil })
+        gauge(
+            "transport_info", "What carries the data between machines.",
+            status.transport.map { [([("transport", $0)], 1)] } ?? [])
     }
 
     private mutating func describeFailures(_ status: RunStatus, _ counters: RunCounters) {

@@ -8,7 +8,9 @@ import Glibc
 /// to use only the network in which the machines know each other by their names.
 package enum MPINetwork {
     /// The parameters of Open MPI for the ranks' messages, and for those of its daemons.
-    private static let parameters = ["btl_tcp_if_include", "oob_tcp_if_include"]
+    private static let parameters = [
+        "OMPI_MCA_btl_tcp_if_include", "OMPI_MCA_oob_tcp_if_include", "PRTE_MCA_prte_if_include",
+    ]
 
     /// Returns the variables that mpirun needs to use the right network. Empty if all hosts are this machine, if nobody
     /// knows their addresses, or if somebody has configured Open MPI's networks.
@@ -16,7 +18,7 @@ package enum MPINetwork {
         let ranges = ranges(connecting: hosts.map { NetworkInterface.addresses(of: $0) }, devices: NetworkInterface.all)
         guard !ranges.isEmpty, !isConfigured(mpirun: mpirun) else { return [:] }
         let list = ranges.map(\.description).sorted().joined(separator: ",")
-        return Dictionary(uniqueKeysWithValues: parameters.map { ("OMPI_MCA_\($0)", list) })
+        return Dictionary(uniqueKeysWithValues: parameters.map { ($0, list) })
     }
 
     /// Explains why the ranks of these hosts cannot connect, and what to do about it.

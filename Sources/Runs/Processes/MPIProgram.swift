@@ -4,20 +4,37 @@ import Foundation
 
 /// The mpirun that starts the ranks: where it is, and which arguments it needs. It must be Open MPI's, as the workers
 /// and the options are.
-package enum MPIProgram {
-    /// Returns the path of `launch.mpirun`: a path, or the name of a program beside this one or in PATH.
+package struct MPIProgram: Sendable {
+    package let path: String
+    /// True from version 5 on, which starts ranks with PRRTE instead of ORTE.
+    private let hasPRRTE: Bool
+
+    /// Finds `launch.mpirun`: a path, or the name of a program beside this one or in PATH. `library` is what the workers' library
+    /// calls itself. Under an mpirun of another major version, each of them would start as a job of its own.
     ///
     /// The archive of the programs brings the mpirun that fits its libraries.
-    package static func path(_ setting: String) throws(MPIProgramError) -> String {
-        if !setting.contains("/"), let own = try? Installation.program(setting) { return own }
-        guard let path = findProgram(setting) else {
-            let inside = ["\(setting)/mpirun", "\(setting)/bin/mpirun"].first { findProgram($0) != nil }
+    package init(_ setting: String, library: String) throws(MPIProgramError) {
+        guard let path = (setting.contains("/") ? nil : try? Installation.program(setting)) ?? Self.findProgram(setting)
+        else {
+            let inside = ["\(setting)/mpirun", "\(setting)/bin/mpirun"].first { Self.findProgram($0) != nil }
             throw DurableFolder.isFolder(setting) ? .folder(setting, inside: inside) : .missing(setting)
         }
-        if let other = otherMaker(versionText: version(path)) {
-            throw .other(path, maker: other, instead: openMPI(except: path))
+        if let other = Self.misfit(versionText: Self.version(path), library: library) {
+            throw .other(path, maker: other, instead: Self.fitting(library, except: path))
         }
-        return path
+        (self.path, hasPRRTE) = (path, Self.release(in: library)?.major ?? 4 >= 5)
+    }
+
+    /// What an mpirun is that answers `--version` with this text; nil if it fits the library.
+    package static func misfit(versionText text: String, library: String) -> String? {
+        guard let own = release(in: text), let wanted = release(in: library), own.major != wanted.major else {
+            return otherMaker(versionText: text)
+        }
+        return "that of Open MPI \(own.name), but dmd2-worker has the library of \(wanted.name)"
+    }
+
+    private static func release(in text: String) -> (name: Substring, major: Int?)? {
+        text.firstMatch(of: /Open MPI\)? v?((\d+)[.\d]*)/).map { ($0.1, Int($0.2)) }
     }
 
     /// Whose mpirun answers `--version` with this text; nil if it is Open MPI's.
@@ -31,12 +48,12 @@ package enum MPIProgram {
     }
 
     /// An mpirun of Open MPI, at the places where distributions put it.
-    private static func openMPI(except path: String) -> String? {
+    private static func fitting(_ library: String, except path: String) -> String? {
         let places = [
             "/usr/bin/mpirun", "/usr/bin/mpirun.openmpi", "/usr/lib64/openmpi/bin/mpirun", "/usr/local/bin/mpirun",
         ]
         return (searchPath.map { "\($0)/mpirun" } + places).first {
-            $0 != path && findProgram($0) != nil && otherMaker(versionText: version($0)) == nil
+            $0 != path && findProgram($0) != nil && misfit(versionText: version($0), library: library) == nil
         }
     }
 
@@ -62,7 +79,7 @@ package enum MPIProgramError: ErrorWithExitStatus, Sendable, Equatable, CustomSt
     case missing(String)
     /// It is a folder. The program may be inside.
     case folder(String, inside: String?)
-    /// It is another MPI's. `instead` is one that fits.
+    /// It is another MPI's, or of another version. `instead` is one that fits.
     case other(String, maker: String, instead: String?)
 
     package var problem: String {
@@ -88,25 +105,61 @@ package enum MPIProgramError: ErrorWithExitStatus, Sendable, Equatable, CustomSt
 
 extension MPIProgram {
     /// The arguments before the program, for one process for each rank.
-    package static func arguments(_ placement: RankPlacement) -> [String] {
+    package func arguments(_ placement: RankPlacement) -> [String] {
         let hosts = placement.hosts.isEmpty ? nil : placement.description
         var arguments = ["-n", "\(placement.rankCount)"]
         // Ranks fill one host after the other, as the control plane counts them.
         if let hosts {
             arguments += ["--host", hosts, "--map-by", "slot"]
             // By default, Open MPI cuts the domain off. The shorter name may be unknown, and we would not recognise it.
-            arguments += ["--mca", "orte_keep_fqdn_hostnames", "1"]
+            arguments += daemonParameter("\(hasPRRTE ? "prte" : "orte")_keep_fqdn_hostnames", 1)
         }
         // Binding would put all threads of a rank on one core. We count the slots ourselves, so mpirun must not.
         arguments += ["--oversubscribe", "--bind-to", "none"]
         if geteuid() == 0 { arguments.append("--allow-run-as-root") }
         // Reading another process's memory is forbidden in most containers.
-        arguments += ["--mca", "btl_vader_single_copy_mechanism", "none"]
+        arguments += hasPRRTE ? ["--mca", "smsc", "^cma"] : ["--mca", "btl_vader_single_copy_mechanism", "none"]
         // mpirun wants a remote shell even if it starts nothing on another machine.
-        if hosts == nil, findProgram("ssh") == nil, findProgram("rsh") == nil {
+        if hosts == nil, !hasPRRTE, Self.findProgram("ssh") == nil, Self.findProgram("rsh") == nil {
             arguments += ["--mca", "plm", "isolated"]
         }
         return arguments
+    }
+
+    /// The arguments with which it names the rank of each line, and ends a failed launch soon.
+    package var supervisedArguments: [String] {
+        // mpirun always waits between SIGTERM and SIGKILL, but a rank that must end has nothing to save.
+        (hasPRRTE ? ["--output", "tag"] : ["--tag-output"] + daemonParameter("odls_base_sigkill_timeout", 0))
+            // A machine that was switched off is noticed after four seconds. The kernel of a busy one still answers.
+            + [("time", 1), ("intvl", 1), ("probes", 3)].flatMap { daemonParameter("oob_tcp_keepalive_\($0)", $1) }
+    }
+
+    /// A value in the environment stays.
+    private func daemonParameter(_ name: String, _ value: Int) -> [String] {
+        let (variable, option) = hasPRRTE ? ("PRTE_MCA_", "--prtemca") : ("OMPI_MCA_", "--mca")
+        return getenv(variable + name) == nil ? [option, name, "\(value)"] : []
+    }
+
+    /// True if it can start a program on a host.
+    package func reaches(_ host: String) -> Bool {
+        let network = MPINetwork.variables(mpirun: path, hosts: [host, ThisMachine.name]).map { "\($0)=\($1)" }
+        let command = [path] + arguments(RankPlacement(hosts: [HostSlots(name: host, slots: 1)])) + ["echo", "reached"]
+        return Self.output(of: "/usr/bin/env", network + command).split(separator: "\n").contains("reached")
+    }
+
+    /// The variables that ranks on other machines need too. Over ssh, mpirun itself passes on only those of Open MPI.
+    ///
+    /// A path of Hugging Face's cache may name further variables. Tokens stay here.
+    package static func forwardedVariables(of environment: [String: String]) -> [String] {
+        let caches = ["HF_HOME", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE", "XDG_CACHE_HOME"]
+        let names =
+            caches + ["LD_LIBRARY_PATH"]
+            + caches.flatMap { environment[$0, default: ""].matches(of: /\$\{?(\w+)/).map { String($0.1) } }
+        let families = [
+            "DMD2", "UCX", "FI", "PSM2", "PSM3", "OMP", "GOMP", "DNNL", "ONEDNN", "OPENBLAS", "HDF5", "XLA",
+        ]
+        return environment.keys.filter { name in names.contains(name) || families.contains { name.hasPrefix($0 + "_") }
+        }.sorted()
     }
 
     /// Advice for the case that mpirun is missing.

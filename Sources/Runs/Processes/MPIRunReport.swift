@@ -3,7 +3,7 @@ package import DMDCoordination
 /// What the output of mpirun says about how a launch ended: the rank or host to blame, and why.
 ///
 /// mpirun prints its own messages as paragraphs between two lines of dashes. Lines outside of them come from the remote
-/// shell. Open MPI 4.1 has the texts in its files `help-*.txt`.
+/// shell. Open MPI has the texts in its files `help-*.txt`.
 package struct MPIRunReport: Sendable {
     /// The rank that ended first and the host that was lost or not reached, as far as the output says so.
     package private(set) var culprit = Supervisor.Culprit()
@@ -104,10 +104,10 @@ package struct MPIRunReport: Sendable {
         }
         guard !text.hasPrefix("WARNING") else { return }
         if reason.isEmpty {
-            let saysLittle = text.contains("ORTE") || text.hasPrefix("Primary job")
+            let saysLittle = text.contains("ORTE") || text.contains("PRTE") || text.hasPrefix("Primary job")
             reason = saysLittle && !shellWords.isEmpty ? shellWords : shortened(text)
         }
-        if text.hasPrefix("ORTE was unable to reliably start") { isDaemonMissing = true }
+        if text.contains(" was unable to reliably start") { isDaemonMissing = true }
         if text.contains("locate a usable \"srun\"") {
             obstacle =
                 "in a job of Slurm, mpirun starts ranks on other machines with srun, which is not in PATH: add its folder, or "
@@ -119,7 +119,7 @@ package struct MPIRunReport: Sendable {
             reason = "cannot find or run \(program)"
         }
         if let host = lines.lazy.compactMap(Self.lostHost).first { culprit.host = host }
-        if endedOn.isEmpty, let (rank, host) = lines.lazy.compactMap(Self.endedRank).first {
+        if endedOn.isEmpty, let (rank, host) = Self.endedRank(text) {
             endedOn = "on \(host)"
             culprit.rank = rank
             culprit.reason = nil
@@ -132,7 +132,9 @@ package struct MPIRunReport: Sendable {
     /// 1 and A, from `mpirun noticed that process rank 1 with PID 7 on node A exited on signal 9 (Killed).`
     private static func endedRank(_ line: String) -> (rank: Int, host: String)? {
         let words = line.split(separator: " ")
-        guard line.hasPrefix("mpirun noticed that process rank"), words.count > 11, let rank = Int(words[5]) else {
+        guard words.dropFirst().starts(with: ["noticed", "that", "process", "rank"]), words.count > 11,
+            let rank = Int(words[5])
+        else {
             return nil
         }
         return (rank, String(words[11]))

@@ -5,8 +5,10 @@ import Foundation
 package struct RunCheck: Codable, Sendable {
     /// The whole configuration in YAML, as `run.yaml` records it.
     package var configuration: String
-    /// The memory that a rank is predicted to need, bytes.
-    package var rankBytes: Int
+    /// The launches that make sense, up to that of `launch.ranks`.
+    package var sizes: [LaunchSize]
+    /// What the worker's library of MPI calls itself.
+    package var mpiLibrary: String
     /// Further overrides for the workers, each as `section.key=value`.
     package var workerSettings: [String]
     /// What the user should know before the start: a line each.
@@ -15,9 +17,12 @@ package struct RunCheck: Codable, Sendable {
     package var outgrownTeacherSteps: Int?
 
     package init(
-        configuration: String, rankBytes: Int, workerSettings: [String], notices: [String], outgrownTeacherSteps: Int?
+        configuration: String, sizes: [LaunchSize], mpiLibrary: String, workerSettings: [String], notices: [String],
+        outgrownTeacherSteps: Int?
     ) {
-        (self.configuration, self.rankBytes, self.workerSettings) = (configuration, rankBytes, workerSettings)
+        (self.configuration, self.sizes, self.mpiLibrary, self.workerSettings) = (
+            configuration, sizes, mpiLibrary, workerSettings
+        )
         (self.notices, self.outgrownTeacherSteps) = (notices, outgrownTeacherSteps)
     }
 

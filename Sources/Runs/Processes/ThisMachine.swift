@@ -23,6 +23,18 @@ package enum ThisMachine {
         return !addresses.isEmpty && addresses.allSatisfy { own.contains($0) || $0 >> 24 == 127 }
     }
 
+    /// Its address in a network that it shares with one of these hosts; otherwise its name. This may ask the network.
+    static func address(for hosts: [String]) -> String {
+        let devices = NetworkInterface.all
+        for address in hosts.lazy.flatMap(NetworkInterface.addresses) {
+            if let device = devices.first(where: { $0.network.contains(address) }) {
+                return AddressRange.text(device.address)
+            }
+        }
+        return NetworkInterface.addresses(of: name).isEmpty
+            ? devices.first.map { AddressRange.text($0.address) } ?? "127.0.0.1" : name
+    }
+
     /// The cores that this process may use at a time. A batch system or a container often allows only some.
     package static var coreCount: Int {
         // Foundation counts all cores of the machine.

@@ -29,9 +29,9 @@ package final class NetworkOptimizer {
     package let weights: NetworkWeights
     private let configuration: AdamWConfiguration
     package let ownership: Ownership
-    /// This rank's runs, and the ranges that AdamW changes.
-    private let runs, trainedRanges: [Range<Int>]
-    /// Those of this rank's runs.
+    /// This rank's parts, and the ranges that AdamW changes.
+    private let parts, trainedRanges: [Range<Int>]
+    /// Those of this rank's parts.
     private let muonBlocks: [Muon.Block]
     /// Nil if `weights` are exact.
     package let rounding: WeightRounding?
@@ -56,22 +56,23 @@ package final class NetworkOptimizer {
         let usesMuon = configuration.matrices == .muon
         (self.weights, self.configuration) = (weights, configuration)
         let ownership = Ownership(
-            weights.layout, rankCount: owner?.rankCount ?? 1, runLength: owner?.runLength ?? Ownership.usualRunLength,
+            weights.layout, rankCount: owner?.rankCount ?? 1,
+            partLength: owner?.partLength ?? Ownership.usualPartLength,
             keepsMuonBlocks: usesMuon)
-        let runs = ownership.runs(of: owner?.rank ?? 0)
-        func zeros() -> OwnedValues { OwnedValues(like: weights, runs: ownership.rankCount > 1 ? runs : nil) }
+        let parts = ownership.parts(of: owner?.rank ?? 0)
+        func zeros() -> OwnedValues { OwnedValues(like: weights, parts: ownership.rankCount > 1 ? parts : nil) }
         func copy() -> OwnedValues {
             let copy = zeros()
             copy.copy(from: weights.parameters)
             return copy
         }
         let blocks = usesMuon ? weights.layout.entries.flatMap(Muon.blocks) : []
-        (self.ownership, self.runs) = (ownership, runs)
+        (self.ownership, self.parts) = (ownership, parts)
         trainedRanges = RangeSet(weights.layout.trainedRanges).subtracting(RangeSet(blocks.map(\.elements))).ranges.map(
             \.self)
-        muonBlocks = blocks.filter { runs.contains(where: $0.elements.overlaps) }
+        muonBlocks = blocks.filter { parts.contains(where: $0.elements.overlaps) }
         // Adapters are small.
-        let rounds = owner?.roundsWeights == true && weights.precision == .bfloat16 && weights.adapted == nil
+        let rounds = owner?.roundedPrecision == weights.precision && weights.adapted == nil
         rounding = rounds ? WeightRounding(weights.layout) : nil
         computed = OwnedValues(weights)
         master = rounds ? zeros() : computed
@@ -82,7 +83,7 @@ package final class NetworkOptimizer {
 
     /// Another vector of which this rank holds the same parts. It starts as the average, or as the weights.
     package func newVector() -> OwnedValues {
-        let vector = OwnedValues(like: weights, runs: isShared ? runs : nil)
+        let vector = OwnedValues(like: weights, parts: isShared ? parts : nil)
         vector.copy(from: average ?? master)
         return vector
     }
@@ -102,7 +103,7 @@ package final class NetworkOptimizer {
     /// the norm before clipping.
     ///
     /// `gradient` is the sum over microbatches, flat in the weights' layout. `scale` turns the sum into the mean.
-    /// `averageKeep` is the share of the moving average that is kept. A shared optimiser reads only its own runs of the
+    /// `averageKeep` is the share of the moving average that is kept. A shared optimiser reads only its own parts of the
     /// gradient, and needs the `sumOfSquares` of all.
     ///
     /// Formula of the clipping: g * min(1, max norm / (|g| + 1e-6)), as in PyTorch.
@@ -129,16 +130,17 @@ package final class NetworkOptimizer {
                 momentum: firstMoment[elements].onHost, step)
             if let average { arithmetic.move(average[elements], towards: master[elements], keep: averageKeep) }
         }
-        for run in runs {
-            let trained = trainedRanges.filter(run.overlaps).map { $0.clamped(to: run) }
+        for part in parts {
+            let trained = trainedRanges.filter(part.overlaps).map { $0.clamped(to: part) }
             arithmetic.adamW(
-                master[run], gradient: gradient[run], firstMoment: firstMoment[run], secondMoment: secondMoment[run],
-                average: average?[run], averageKeep: averageKeep,
-                in: trained.map { $0.lowerBound - run.lowerBound..<$0.upperBound - run.lowerBound }, step)
+                master[part], gradient: gradient[part], firstMoment: firstMoment[part],
+                secondMoment: secondMoment[part],
+                average: average?[part], averageKeep: averageKeep,
+                in: trained.map { $0.lowerBound - part.lowerBound..<$0.upperBound - part.lowerBound }, step)
             for (decay, values) in furtherAverages {
-                arithmetic.move(values[run], towards: master[run], keep: Float(decay))
+                arithmetic.move(values[part], towards: master[part], keep: Float(decay))
             }
-            rounding?.round(run, of: master, into: computed)
+            rounding?.round(part, of: master, into: computed)
         }
         for values in [computed, master, average] + furtherAverages.map(\.values) { values?.whole?.removePackedForms() }
         return norm

@@ -5,9 +5,9 @@ package import DMDKernels
 ///
 /// Frozen weights of large networks stay in their files instead. Then there is no buffer.
 package final class NetworkWeights {
-    /// Is called between two layers of a pass, so that the computing thread can do other work. If `completeFrom` is not nil,
-    /// the gradient will not change any more from this element on.
-    package typealias Observer = (_ completeFrom: Int?) -> Void
+    /// Is called between two layers of a pass, so that the computing thread can do other work. If `open` is not nil,
+    /// only these elements of the gradient can still change.
+    package typealias Observer = (_ open: RangeSet<Int>?) -> Void
 
     package let layout: ParameterLayout
     package var observer: Observer?
@@ -113,6 +113,21 @@ package final class NetworkWeights {
         let copy = replacingValues(by: Tensor(repeating: 0, Shape(layout.elementCount)), precision: precision)
         self.copy(into: copy.values)
         return copy
+    }
+
+    /// These frozen weights with the values that ``WeightRounding`` gives them. Each is rounded when it is read, so there is no
+    /// second buffer.
+    package func rounded() -> NetworkWeights {
+        removePackedForms()
+        return NetworkWeights(layout, precision: precision, savesMemory: savesMemory) { [self] index in
+            let exact = self[index]
+            guard WeightRounding.type(of: layout.entries[index]) == .bfloat16 else { return exact }
+            return [ElementType.bfloat16, .float32].reduce(exact) { source, type in
+                let target = Tensor(uninitialized: exact.shape, type)
+                Elementwise.convert(source.activations, into: target.activations, count: exact.count)
+                return target
+            }
+        }
     }
 
     /// The same network with other weights, `[layout.elementCount]`.
@@ -282,7 +297,7 @@ package struct BoundWeights {
         return tracking == nil ? weights.frozenWeight(index) : weights.weight(index, ownVariable(index))
     }
 
-    private func use(_ index: Int) { passTape?.use(weightEndingAt: weights.layout.entries[index].elements.upperBound) }
+    private func use(_ index: Int) { passTape?.use(weight: weights.layout.entries[index].elements) }
 
     private func ownVariable(_ index: Int) -> Variable {
         use(index)

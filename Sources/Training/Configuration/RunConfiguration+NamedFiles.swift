@@ -8,7 +8,10 @@ extension RunConfiguration {
     /// teacher. The folder of a published model describes all networks, and has their autoencoder.
     package mutating func readNamedFiles(continuesRun: Bool) throws(ConfigurationError) {
         do {
-            for kind in DataKinds.all { try kind.readFiles(into: &self) }
+            let savesMemory = network.savesMemory
+            let isKnown = ControlEnvironment.isRestart && ArrayKind.matches(self) && useRecordedNetwork()
+            network.savesMemory = savesMemory
+            for kind in DataKinds.all where !isKnown { try kind.readFiles(into: &self) }
         } catch {
             guard continuesRun, error.isAboutMissingFile, useRecordedNetwork() else { throw error }
         }

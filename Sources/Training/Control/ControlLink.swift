@@ -99,14 +99,16 @@ package struct ProgressReport: Sendable {
     package var metrics: [(name: String, value: Double)]
     /// Images consumed by the last step on all ranks together.
     package var images: Int
+    /// The time in which this rank computed a microbatch of that step.
+    package var microbatchSeconds: Double?
 
     /// Creates a report; see the properties for the meaning of each argument.
     package init(
         stage: String, step: Int, totalSteps: Int, phase: Phase, metrics: [(name: String, value: Double)] = [],
-        images: Int = 0
+        images: Int = 0, microbatchSeconds: Double? = nil
     ) {
         (self.stage, self.step, self.totalSteps) = (stage, step, totalSteps)
-        (self.phase, self.metrics, self.images) = (phase, metrics, images)
+        (self.phase, self.metrics, self.images, self.microbatchSeconds) = (phase, metrics, images, microbatchSeconds)
     }
 }
 

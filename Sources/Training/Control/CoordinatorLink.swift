@@ -176,6 +176,7 @@ package final class CoordinatorLink: ControlLink, RunControl {
 private struct LinkThread: Sendable {
     /// The thread waits this long for a connection before it checks whether the link was closed.
     private static let connectionMilliseconds = 100
+    private static let machineBytes = MachineMemory.byteCount
 
     let endpoint: Endpoint
     let keys: ClientKeys?
@@ -228,6 +229,7 @@ private struct LinkThread: Sendable {
     private func measured(_ message: WorkerMessage) -> WorkerMessage {
         guard case .heartbeat(var heartbeat) = message else { return message }
         heartbeat.memory = ProcessMemory.now
+        (heartbeat.machineBytes, heartbeat.transport) = (Self.machineBytes, Transport.ofProcess?.name)
         heartbeat.collectives = collectives.count
         heartbeat.isCompiling = ProgressDuringCompilation.isActive ? true : nil
         // A step of a large model takes minutes, and so do its files. So operations and pieces of files count as progress.

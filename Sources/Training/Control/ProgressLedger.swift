@@ -12,6 +12,9 @@ package struct ProgressLedger {
     private var images = 0
     private var lastReportAt: Double?
     private var samples: [Sample] = []
+    /// The sums of the times for a microbatch, and of their weights, which fade within `recentSeconds`.
+    private var recent = SIMD2<Double>.zero
+    private static let recentSeconds = 10.0
 
     /// The progress in the current stage at one moment.
     private struct Sample {
@@ -39,6 +42,10 @@ package struct ProgressLedger {
         }
         // Steps from a checkpoint were not computed here and now, so they must not count for the speed.
         if report.step > heartbeat.step + 1 { samples = [] }
+        if let seconds = report.microbatchSeconds {
+            recent = recent * exp(((lastReportAt ?? now) - now) / Self.recentSeconds) + [seconds, 1]
+            heartbeat.microbatchSeconds = recent.x / recent.y
+        }
         lastReportAt = now
         if report.phase == .training || report.phase == .evaluating { hasWorked = true }
         images += report.images
@@ -69,6 +76,7 @@ package struct ProgressLedger {
         heartbeat.stage = stage
         heartbeat.step = 0
         heartbeat.slowestStepSeconds = 0
+        (heartbeat.microbatchSeconds, recent) = (nil, .zero)
         heartbeat.stepsPerSecond = 0
         heartbeat.imagesPerSecond = 0
         images = 0

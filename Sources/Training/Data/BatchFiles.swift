@@ -11,6 +11,8 @@ import Synchronization
 /// A file is `batch-00007.safetensors` with one tensor, `images` `[n, H, W, C]`. The metadata names the origin of the
 /// images, and holds a SHA-256 over that and the images. A file gets its name when it is complete. So the files of a
 /// killed run can be used.
+///
+/// A file is hashed once, and again only if its length or time changes. Other damage shows in its ``BlockChecksums``.
 package struct BatchFiles: Sendable {
     package let folder: String
     /// Everything that the images depend on. The keys appear in error messages.
@@ -26,12 +28,14 @@ package struct BatchFiles: Sendable {
 
     /// Files of which single images are read. They stay open, because opening one takes longer than reading an image.
     private final class OpenFiles: Sendable {
-        private let files = Mutex<[String: SafetensorsFile]>([:])
+        typealias File = (numbers: SafetensorsFile, checksums: BlockChecksums?)
+
+        private let files = Mutex<[String: File]>([:])
         private static let mostFiles = 200
 
-        func file(_ path: String) throws(CheckpointError) -> SafetensorsFile {
+        func file(_ path: String) throws(CheckpointError) -> File {
             if let file = files.withLock({ $0[path] }) { return file }
-            let file = try SafetensorsFile(path: path)
+            let file = (try SafetensorsFile(path: path), BlockChecksums(of: path))
             files.withLock { files in
                 if files.count >= Self.mostFiles { files.removeAll() }
                 files[path] = file
@@ -87,15 +91,47 @@ package struct BatchFiles: Sendable {
         return folder + "/batch-" + String(repeating: "0", count: max(0, 5 - digits.count)) + digits + ".safetensors"
     }
 
+    /// What is known about all files once they are complete, so that a launch need not open each.
+    private struct Index: Codable {
+        let origin: [String: String], count: Int, stamp: String, leftOut: [Int]
+    }
+
+    private var indexPath: String { BlockChecksums.path(of: path(0)).parentFolder + "/index.json" }
+    private var stamp: String { FileStamp.of((0..<fileCount).map(path)) }
+
+    private var index: Index? {
+        let index = FileManager.default.contents(atPath: indexPath).flatMap {
+            try? JSONDecoder().decode(Index.self, from: $0)
+        }
+        return index?.origin == origin && index?.count == count ? index : nil
+    }
+
+    /// True if no file has changed since ``noteComplete()``, and no damage was found.
+    var areComplete: Bool { index.map { $0.stamp == stamp } ?? false }
+
+    /// On a full disk, the next launch looks at the files again.
+    func noteComplete() throws {
+        try AtomicFile.remove(indexPath)
+        let index = Index(origin: origin, count: count, stamp: stamp, leftOut: try leftOut())
+        try? AtomicFile.write([UInt8](JSONEncoder().encode(index)), to: indexPath)
+    }
+
     /// Returns the numbers of missing and damaged files. `damaged` gets a description of each damaged one.
     ///
+    /// The ranks of a run each check their `own` files, and give the sound ones checksums. Without these, it checks all and writes nothing.
+    ///
     /// Throws: `BatchFilesError` if an intact file has another origin.
-    package func missing(damaged: (String) throws -> Void) throws -> [Int] {
-        try (0..<fileCount).filter { file in
+    package func missing(among own: [Int]? = nil, damaged: (String) throws -> Void) throws -> [Int] {
+        try (own ?? Array(0..<fileCount)).filter { file in
             guard FileManager.default.fileExists(atPath: path(file)) else { return true }
             do {
-                _ = try read(file, shape: nil)
-                return try SafetensorsFile(path: path(file)).entries[Self.images]?.shape.first != range(file).count
+                let stored = try SafetensorsFile(path: path(file))
+                let isKnown = BlockChecksums(of: path(file))?.areCurrent(for: path(file)) == true
+                if !isKnown || origin.contains(where: { stored.metadata[$0] != $1 }) {
+                    let values = try read(file, shape: nil)
+                    if own != nil { try? BlockChecksums.write(values, of: path(file)) }
+                }
+                return stored.entries[Self.images]?.shape.first != range(file).count
             } catch let error as CheckpointError {
                 try damaged("\(error)")
                 return true
@@ -120,12 +156,15 @@ package struct BatchFiles: Sendable {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         var metadata = origin
         if !batch.leftOut.isEmpty { metadata[Self.leftOutKey] = batch.leftOut.map(String.init).joined(separator: " ") }
-        metadata[Self.contentKey] = Self.hash(metadata, batch.images.elements)
+        let values = batch.images.elements
+        metadata[Self.contentKey] = Self.hash(metadata, values)
         _ = try SafetensorsFile.replace(path(file), by: [(Self.images, batch.images)], metadata: metadata)
+        try BlockChecksums.write(values, of: path(file))
     }
 
     /// The numbers of the images in all files whose pictures cannot be read.
     package func leftOut() throws(CheckpointError) -> [Int] {
+        if let index { return index.leftOut }
         var numbers: [Int] = []
         for file in 0..<fileCount {
             let text = try SafetensorsFile(path: path(file)).metadata[Self.leftOutKey] ?? ""
@@ -134,7 +173,7 @@ package struct BatchFiles: Sendable {
         return numbers
     }
 
-    /// Reads single images of `elementCount` values, or only some `places` of each, one after the other. Does not check hashes.
+    /// Reads single images of `elementCount` values, or only some `places` of each, one after the other.
     package func values(_ numbers: [Int], elementCount: Int, places: Range<Int>? = nil) throws(CheckpointError)
         -> [Float]
     {
@@ -143,10 +182,33 @@ package struct BatchFiles: Sendable {
         values.reserveCapacity(numbers.count * places.count)
         for number in numbers {
             let (file, place) = number.quotientAndRemainder(dividingBy: batch)
-            values += try openFiles.file(path(file)).values(
-                Self.images, range: place * elementCount + places.lowerBound..<place * elementCount + places.upperBound)
+            let start = place * elementCount
+            values += try self.values(start + places.lowerBound..<start + places.upperBound, in: path(file))
         }
         return values
+    }
+
+    private func values(_ range: Range<Int>, in path: String) throws(CheckpointError) -> ArraySlice<Float> {
+        try distrusting(path) { () throws(CheckpointError) in
+            let (file, checksums) = try openFiles.file(path)
+            let blocks = BlockChecksums.blocks(around: range, of: file.entries[Self.images]?.elementCount ?? 0)
+            let values = try file.values(Self.images, range: blocks)
+            guard checksums?.match(values, from: blocks.lowerBound) != false else {
+                throw .damaged(path: path, reason: "its content does not match its checksums")
+            }
+            return values.dropFirst(range.lowerBound - blocks.lowerBound).prefix(range.count)
+        }
+    }
+
+    /// If `read` fails, the next launch hashes the file, and makes it again if it must.
+    private func distrusting<Values, Failure>(_ path: String, read: () throws(Failure) -> Values) throws(Failure)
+        -> Values
+    {
+        do { return try read() } catch {
+            BlockChecksums.outdate(of: path)
+            unlink(indexPath)
+            throw error
+        }
     }
 
     /// The images of all files `[count, H, W, C]`. `shape` is the shape of one image.
@@ -156,7 +218,8 @@ package struct BatchFiles: Sendable {
         let images = Tensor(uninitialized: Shape([count] + shape))
         for file in 0..<fileCount {
             let range = range(file)
-            _ = images.samples(range).buffer.update(fromContentsOf: try read(file, shape: [range.count] + shape))
+            let values = try distrusting(path(file)) { try read(file, shape: [range.count] + shape) }
+            _ = images.samples(range).buffer.update(fromContentsOf: values)
         }
         return images
     }

@@ -94,8 +94,11 @@ struct PairSource {
             network.readsCaptions || network.numberCount > 0
             ? { try images.condition(ofSamples: $0) }
             : { pairs in Condition(labels: pairs.map { $0 % network.classes }) }
+        let published = configuration.teacher.model.map {
+            RunCache(configuration).sha256(of: "teacher", at: $0.path) { teacher.weights.sha256 }
+        }
         var identity = PairIdentity(
-            teacher: teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
+            teacher: published ?? teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
             laterSigmas: Array(settings.studentSigmas.dropFirst()), guidance: settings.teacherGuidance,
             captions: network.readsCaptions ? examples.captionsSHA256 : nil, seed: seed)
         identity.sampler = configuration.teacher.sampler

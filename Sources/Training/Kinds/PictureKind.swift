@@ -100,7 +100,12 @@ extension PictureKind {
         guard source.hasImages && isPrepared else { return nil }
         let (data, network) = (configuration.data, configuration.network)
         var origin = ["captions.sha256": source.captionsSHA256, "resolution": String(network.resolution)]
-        if !data.autoencoder.isEmpty { origin["autoencoder.sha256"] = try autoencoderSHA256(data.autoencoder) }
+        if !data.autoencoder.isEmpty {
+            let path = try autoencoderPath(data.autoencoder)
+            origin["autoencoder.sha256"] = try RunCache(configuration).sha256(of: "autoencoder", at: path) {
+                try autoencoderSHA256(data.autoencoder)
+            }
+        }
         if source.classCount > 1 {
             let labels = source.labels.map(String.init).joined(separator: " ")
             origin["labels.sha256"] = Array(labels.utf8).withUnsafeBytes(SHA256Hasher.hash(of:))

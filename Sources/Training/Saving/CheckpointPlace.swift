@@ -6,7 +6,7 @@ import Foundation
 /// The place of a checkpoint's files. Each rank has its own object. All ranks use the same places in the same order.
 protocol CheckpointPlace: AnyObject {
     /// The tensors that each rank saves, the same on all ranks.
-    var shares: StateShares { get }
+    var split: StateSplit { get }
     /// The store that publishes the checkpoint.
     var store: CheckpointStore { get }
     /// Writes this rank's part of the checkpoint.
@@ -23,10 +23,10 @@ protocol CheckpointPlace: AnyObject {
     func abandon(_ save: CheckpointSave)
 }
 
-/// The run folder, which all machines see. Every rank writes its share there, so the checkpoint survives the loss of
+/// The run folder, which all machines see. Every rank writes its shard there, so the checkpoint survives the loss of
 /// any machine.
 final class SharedPlace: CheckpointPlace {
-    let shares: StateShares
+    let split: StateSplit
     let store: CheckpointStore
     let writer: ShardWriter
     let isOnNodes = false
@@ -38,12 +38,12 @@ final class SharedPlace: CheckpointPlace {
     init(_ state: StageState, store: CheckpointStore, _ communicator: any Communicator) {
         (rank, self.store) = (communicator.rank, store)
         let size = communicator.size
-        shares = StateShares(state, rankCount: size)
-        byteCount = (0..<size).map(shares.byteCount).reduce(0, +)
-        writer = ShardWriter(shares, communicator) {
+        split = StateSplit(state, rankCount: size)
+        byteCount = (0..<size).map(split.byteCount).reduce(0, +)
+        writer = ShardWriter(split, communicator) {
             [$0]
-        } write: { owner, share, save throws(CheckpointError) in
-            try store.writeShard(rank: owner, of: size, share: share, in: save)
+        } write: { owner, shard, save throws(CheckpointError) in
+            try store.writeShard(rank: owner, of: size, share: shard, in: save)
         }
     }
 
@@ -58,7 +58,7 @@ final class SharedPlace: CheckpointPlace {
     }
 }
 
-/// The disks of the machines. Every rank writes its own share there, and copies of others. The run folder only gets the
+/// The disks of the machines. Every rank writes its own shard there, and copies of others. The run folder only gets the
 /// manifest. Such saves do not burden the shared file system, so there can be many.
 final class NodePlace: CheckpointPlace {
     private(set) lazy var writer = makeWriter()
@@ -68,46 +68,49 @@ final class NodePlace: CheckpointPlace {
     let store: CheckpointStore
     /// This machine's files.
     let shards: NodeShards
-    /// The ranks of each machine.
-    let groups: NodeGroups
-    let shares: StateShares
+    let machines: Machines
+    private let keepers: [Int]
+    let split: StateSplit
     private let communicator: any Communicator
 
     /// A place for a stage's state: manifests in `store`, files in `shards`.
     init(
-        _ state: StageState, store: CheckpointStore, shards: NodeShards, groups: NodeGroups,
+        _ state: StageState, store: CheckpointStore, shards: NodeShards, machines: Machines,
         _ communicator: any Communicator
     ) {
-        (self.store, self.shards, self.groups) = (store, shards, groups)
-        (shares, self.communicator) = (StateShares(state, rankCount: communicator.size), communicator)
+        (self.store, self.shards, self.machines, keepers) = (store, shards, machines, machines.keepersOfCopies)
+        (split, self.communicator) = (StateSplit(state, rankCount: communicator.size), communicator)
     }
+
+    private var isLeader: Bool { machines.leader(of: communicator.rank) == communicator.rank }
+
+    /// A rank's own shard, and those that it copies. A copy takes the weights from the memory of its own machine, so equal hashes
+    /// show that both machines agree.
+    private func written(by rank: Int) -> [Int] { [rank] + keepers.indices.filter { keepers[$0] == rank } }
 
     private func makeWriter() -> ShardWriter {
         let (store, shards, size) = (store, shards, communicator.size)
-        return ShardWriter(shares, communicator, written: groups.shares(writtenBy:)) {
-            owner, share, save throws(CheckpointError) in
-            let written = try store.writeShard(rank: owner, of: size, share: share, in: save)
+        return ShardWriter(split, communicator, written: written(by:)) {
+            owner, shard, save throws(CheckpointError) in
+            let written = try store.writeShard(rank: owner, of: size, share: shard, in: save)
             try shards.flush(save)
             return written
         }
     }
 
     /// The bytes that this machine writes for one checkpoint.
-    private lazy var byteCount = groups.sharesOnNode(of: communicator.rank)
-        .map(shares.byteCount).reduce(0, +)
+    private lazy var byteCount = machines.names.indices.filter {
+        machines.names[$0] == machines.names[communicator.rank]
+    }
+    .flatMap(written(by:)).map(split.byteCount).reduce(0, +)
 
     func open(step: Int, launchNumber: Int) throws -> CheckpointSave {
         let begun = Result { communicator.rank == 0 ? try beginManifest(step: step, launchNumber: launchNumber) : [] }
         // No machine may remove anything before rank 0 has said which files must stay.
-        let message = try communicator.broadcast(
-            message: Array(JSONEncoder().encode(try? begun.get())), from: 0)
+        let kept = try communicator.broadcast(value: try? begun.get())
         let save = shards.save(step: step, launchNumber: launchNumber)
         _ = try begun.get()
-        if let kept = try JSONDecoder().decode(Set<String>?.self, from: Data(message)),
-            groups.isLeader(communicator.rank)
-        {
-            try shards.begin(save, keeping: kept, byteCount: byteCount)
-        }
+        if let kept, isLeader { try shards.begin(save, keeping: Set(kept), byteCount: byteCount) }
         return save
     }
 
@@ -125,11 +128,11 @@ final class NodePlace: CheckpointPlace {
         if communicator.rank == 0 {
             try? store.abandon(store.saveInProgress(step: save.step, launchNumber: save.launchNumber))
         }
-        if groups.isLeader(communicator.rank) { try? store.abandon(save) }
+        if isLeader { try? store.abandon(save) }
     }
 
     /// Removes the files that this machine keeps, if this rank looks after them.
     func removeFiles() throws(CheckpointError) {
-        if groups.isLeader(communicator.rank) { try shards.removeAll() }
+        if isLeader { try shards.removeAll() }
     }
 }

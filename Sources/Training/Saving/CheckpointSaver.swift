@@ -4,10 +4,10 @@ import DMDFiles
 import DMDTensors
 import Foundation
 
-/// Saves the state of a stage while training goes on. Training waits only for a copy of its rank's share. Other threads
+/// Saves the state of a stage while training goes on. Training waits only for a copy of its rank's shard. Other threads
 /// write, hash and publish it. There is one save at a time, and the next one waits for it.
 ///
-/// Only the training thread uses MPI. It begins and finishes a save with collective calls, between steps. A save that
+/// The training thread begins and finishes a save with collective calls, between steps. A save that
 /// fails is given up, and the journal says so. Earlier checkpoints stay as they are.
 final class CheckpointSaver {
     /// What is being saved.
@@ -66,9 +66,7 @@ final class CheckpointSaver {
             if case .superseded = error { throw error }
             refusal = error.description
         }
-        let refusals = try communicator.gather(Array(refusal.utf8)).map { String(decoding: $0, as: UTF8.self) }
-        refusal = refusals.first { !$0.isEmpty } ?? ""
-        refusal = String(decoding: try communicator.broadcast(message: Array(refusal.utf8), from: 0), as: UTF8.self)
+        refusal = try communicator.allGather(value: refusal).first { !$0.isEmpty } ?? ""
         if refusal.isEmpty { return target }
         if let target { place.abandon(target) }
         try control.lead?.checkpointDropped(stage, step: step, reason: refusal)
@@ -121,7 +119,7 @@ final class CheckpointSaver {
             let isLast = try isStopAsked() || attempts + 1 >= retry.attempts
             let isSaved = try begin(step: step, metadata: metadata, in: place) && finish()
             attempts += 1
-            if try agreed(isSaved) { return }
+            if try communicator.broadcast(value: isSaved) { return }
             if isLast { break }
             try pause(seconds: retry.seconds)
         }
@@ -139,12 +137,7 @@ final class CheckpointSaver {
     }
 
     /// True on all ranks if somebody has asked the run to stop. Collective.
-    private func isStopAsked() throws -> Bool { try agreed(control.lead?.isStopAsked ?? false) }
-
-    /// Returns the value of rank 0 on all ranks. Collective.
-    private func agreed(_ value: Bool) throws -> Bool {
-        try communicator.broadcast(message: [value ? 1 : 0], from: 0) == [1]
-    }
+    private func isStopAsked() throws -> Bool { try communicator.broadcast(value: control.lead?.isStopAsked ?? false) }
 
     /// Gathers the reports of all ranks and begins to publish the save. Rank 0 returns false if the save failed. The
     /// other ranks always return true.
@@ -154,16 +147,15 @@ final class CheckpointSaver {
         writing = nil
         // This returns the memory of names, headers and messages of hundreds of tensors to the system.
         defer { SystemHeap.trim() }
-        let gathered = try communicator.gather(Array(JSONEncoder().encode(save.place.writer.finish())))
+        let outcomes = try communicator.gather(value: save.place.writer.finish())
         guard let lead = control.lead else { return true }
-        let outcomes = try gathered.map { try JSONDecoder().decode(ShardWriter.Outcome.self, from: Data($0)) }
         let written: WrittenShards
         do {
             written = try WrittenShards(outcomes)
             try save.place.store.describe(
                 Manifest(
                     stage: stage, step: save.target.step, launchNumber: save.target.launchNumber,
-                    shares: save.place.shares.tensors, files: written.files, metadata: save.metadata,
+                    shares: save.place.split.tensors, files: written.files, metadata: save.metadata,
                     isOnNodes: save.place.isOnNodes))
         } catch {
             save.place.abandon(save.target)

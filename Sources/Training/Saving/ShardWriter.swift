@@ -4,64 +4,54 @@ import DMDRuns
 import DMDTensors
 import Foundation
 
-/// One rank's part in a save. It first collects its share of the state in memory that it allocated before. Then training may
+/// One rank's part in a save. It first collects its shard of the state in memory that it allocated before. Then training may
 /// change the state, while one thread writes the copy and another hashes it.
 final class ShardWriter {
     /// The outcome of this rank's part.
     enum Outcome: Codable {
-        /// The files, by the rank whose share they hold.
+        /// The files, by the rank whose shard they hold.
         case written([Int: FileFingerprint], WritingSeconds)
         case failed(String)
     }
 
-    /// Writes the share of an owner for a save; the file is on the disk when it returns.
+    /// Writes the shard of an owner for a save; the file is on the disk when it returns.
     typealias Write =
-        @Sendable (_ owner: Int, _ share: [TensorView], _ save: CheckpointSave) throws(CheckpointError)
+        @Sendable (_ owner: Int, _ shard: [TensorView], _ save: CheckpointSave) throws(CheckpointError)
         -> (FileFingerprint, WritingSeconds)
 
-    private let shares: StateShares
-    /// For each rank, the ranks whose shares it writes.
+    private let split: StateSplit
+    /// For each rank, the ranks whose shards it writes.
     private let writers: [[Int]]
     private let communicator: any Communicator
     private let write: Write
     private let copies: [ShardCopy]
     private let outcome = WaitableLock<Outcome?>(nil)
 
-    /// Allocates memory for the shares that this rank writes. `written` names those of each rank.
-    init(_ shares: StateShares, _ communicator: any Communicator, written: (Int) -> [Int], write: @escaping Write) {
-        (self.shares, self.communicator, self.write) = (shares, communicator, write)
+    /// Allocates memory for the shards that this rank writes. `written` names those of each rank.
+    init(_ split: StateSplit, _ communicator: any Communicator, written: (Int) -> [Int], write: @escaping Write) {
+        (self.split, self.communicator, self.write) = (split, communicator, write)
         writers = (0..<communicator.size).map(written)
-        copies = writers[communicator.rank].map { ShardCopy(of: $0, shares) }
+        copies = writers[communicator.rank].map { ShardCopy(of: $0, split) }
     }
 
     /// Fills the copies. What every rank holds comes from this one's memory, and the rest from its owners.
     private func collect() throws {
         let rank = communicator.rank
-        var (sending, receiving) = ([Transfer](), [Transfer]())
-        for (index, vector) in shares.vectors.enumerated() {
+        var moves: [Move] = []
+        for (index, vector) in split.vectors.enumerated() {
             for (writer, written) in writers.enumerated() {
-                for (copy, share) in written.enumerated() {
-                    let part = shares.parts[index][share].elements
+                for (copy, shard) in written.enumerated() {
+                    let part = split.shards[index][shard].elements
                     let holders =
                         vector.values.whole == nil ? vector.optimizer.ownership.owners(of: part) : [(writer, part)]
-                    for (holder, elements) in holders {
-                        if writer != rank {
-                            if holder == rank {
-                                sending.append(Transfer(peer: writer, values: vector.memory(elements)))
-                            }
-                            continue
-                        }
-                        let target = copies[copy].memory(elements, of: index)
-                        if holder == rank {
-                            _ = target.update(fromContentsOf: vector.memory(elements))
-                        } else {
-                            receiving.append(Transfer(peer: holder, values: target))
-                        }
+                    for (holder, elements) in holders where holder == rank || writer == rank {
+                        let target = { self.copies[copy].memory(elements, of: index) }
+                        moves.append((holder, { vector.memory(elements) }, writer, target))
                     }
                 }
             }
         }
-        try communicator.exchange(sending: sending, receiving: receiving)
+        try communicator.move(moves)
     }
 
     /// Copies the state and begins to write it. Collective. Traps if the write before has not been finished.
@@ -107,24 +97,24 @@ final class ShardWriter {
     }
 }
 
-/// Memory for one rank's share of a state.
+/// Memory for one rank's shard of a state.
 ///
 /// `@unchecked Sendable`: between `ShardWriter.begin` and the end of its thread only that thread touches the floats,
 /// and before and after only the thread that trains.
 private final class ShardCopy: @unchecked Sendable {
     private(set) var tensors: [TensorView] = []
-    /// For each vector, the first element of the share, and the values from there on.
+    /// For each vector, the first element of the shard, and the values from there on.
     private let parts: [(start: Int, values: UnsafeMutableBufferPointer<Float>)]
 
     /// It touches every page, so that later copies cause no page faults.
-    init(of share: Int, _ shares: StateShares) {
-        parts = shares.parts.map { parts in
-            let values = UnsafeMutableBufferPointer<Float>.allocate(capacity: parts[share].elements.count)
+    init(of shard: Int, _ split: StateSplit) {
+        parts = split.shards.map { parts in
+            let values = UnsafeMutableBufferPointer<Float>.allocate(capacity: parts[shard].elements.count)
             values.initialize(repeating: 0)
-            return (parts[share].elements.lowerBound, values)
+            return (parts[shard].elements.lowerBound, values)
         }
-        tensors = shares.vectors.enumerated().flatMap { index, vector in
-            vector.tensors(shares.parts[index][share].tensors).map {
+        tensors = split.vectors.enumerated().flatMap { index, vector in
+            vector.tensors(split.shards[index][shard].tensors).map {
                 TensorView(
                     name: $0.name, shape: $0.shape, elements: UnsafeBufferPointer(memory($0.elements, of: index)))
             }
@@ -142,7 +132,7 @@ private final class ShardCopy: @unchecked Sendable {
 
 /// The files that all ranks together have written for one checkpoint.
 struct WrittenShards {
-    /// The file with each rank's own share, in rank order.
+    /// The file with each rank's own shard, in rank order.
     let files: [FileFingerprint]
     /// The seconds of the slowest rank.
     let seconds: WritingSeconds

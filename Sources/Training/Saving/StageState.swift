@@ -121,34 +121,25 @@ struct StageState {
     /// A tensor of a shared vector. Only the rank that reads it has the file.
     private typealias Delivery = (tensor: NamedTensor<Range<Int>>, vector: Vector, file: SafetensorsFile?)
 
-    /// In each round, every rank reads one of its tensors, and sends the pieces to their owners.
+    /// In each round, every rank reads one of its tensors, and sends the parts to their owners.
     private func deliver(_ deliveries: [[Delivery]], _ communicator: any Communicator) throws {
         let rank = communicator.rank
         let room = Storage(unpooled: deliveries[rank].map(\.tensor.elements.count).max() ?? 0)
         for round in 0..<(deliveries.map(\.count).max() ?? 0) {
-            var (sending, receiving) = ([Transfer](), [Transfer]())
+            var moves: [Move] = []
             for (reader, own) in deliveries.enumerated() where round < own.count {
                 let (tensor, vector, file) = own[round]
-                let owners = vector.optimizer.ownership.owners(of: tensor.elements)
-                guard let file else {
-                    receiving += owners.filter { $0.rank == rank }.map {
-                        Transfer(peer: reader, values: vector.memory($0.elements))
-                    }
-                    continue
-                }
-                let read = UnsafeMutableBufferPointer(start: room.pointer, count: tensor.elements.count)
-                try file.read(TensorDestination(name: tensor.name, shape: tensor.shape, elements: read))
-                for (owner, elements) in owners {
-                    let piece = UnsafeMutableBufferPointer(
+                func read(_ elements: Range<Int>) -> UnsafeMutableBufferPointer<Float> {
+                    .init(
                         start: room.pointer + (elements.lowerBound - tensor.elements.lowerBound), count: elements.count)
-                    if owner == rank {
-                        _ = vector.memory(elements).update(fromContentsOf: piece)
-                    } else {
-                        sending.append(Transfer(peer: owner, values: piece))
-                    }
+                }
+                try file?.read(
+                    TensorDestination(name: tensor.name, shape: tensor.shape, elements: read(tensor.elements)))
+                for (owner, elements) in vector.optimizer.ownership.owners(of: tensor.elements) {
+                    moves.append((reader, { read(elements) }, owner, { vector.memory(elements) }))
                 }
             }
-            try communicator.exchange(sending: sending, receiving: receiving)
+            try communicator.move(moves)
         }
         withExtendedLifetime(room) {}
     }
@@ -202,26 +193,26 @@ extension TrainedNetwork {
     package var vectorCount: Int { vectors(weights: optimizer.master).count }
 }
 
-/// The files of a stage's checkpoint, one for each rank. Each has a run of whole tensors of every vector.
-struct StateShares {
+/// The files of a stage's checkpoint, one for each rank. Each has consecutive whole tensors of every vector.
+struct StateSplit {
     let vectors: [StageState.Vector]
-    /// For each vector, the part of each rank.
-    let parts: [[ParameterLayout.Part]]
+    /// For each vector, the shard of each rank.
+    let shards: [[ParameterLayout.Shard]]
     private let rankCount: Int
 
     init(_ state: StageState, rankCount: Int) {
         (vectors, self.rankCount) = (state.vectors, rankCount)
-        parts = vectors.map { $0.layout.parts(rankCount: rankCount) }
+        shards = vectors.map { $0.layout.shards(rankCount: rankCount) }
     }
 
     /// The tensors of each file.
     var tensors: [[NamedTensor<Range<Int>>]] {
-        (0..<rankCount).map { share in zip(vectors, parts).flatMap { $0.tensors($1[share].tensors) } }
+        (0..<rankCount).map { shard in zip(vectors, shards).flatMap { $0.tensors($1[shard].tensors) } }
     }
 
     /// The bytes of the values in a file.
-    func byteCount(of share: Int) -> Int {
-        4 * zip(vectors, parts).flatMap { $0.layout.entries[$1[share].tensors].map(\.count) }.reduce(0, +)
+    func byteCount(of shard: Int) -> Int {
+        4 * zip(vectors, shards).flatMap { $0.layout.entries[$1[shard].tensors].map(\.count) }.reduce(0, +)
     }
 }
 
@@ -238,14 +229,14 @@ struct FileReaders {
     }
 
     private let files: [String]
-    private let groups: NodeGroups
+    private let machines: Machines
     /// For each file the ranks that can read it.
     private var holders: [String: [Int]]
     private var checked: [String: Int] = [:]
 
     /// Begins a search. `held` lists the files on the machine of each rank. It is empty on ranks other than 0.
-    init(files: [String], held: [[String]], groups: NodeGroups) {
-        (self.files, self.groups) = (files, groups)
+    init(files: [String], held: [[String]], machines: Machines) {
+        (self.files, self.machines) = (files, machines)
         holders = [:]
         for (rank, names) in held.enumerated() { for name in names { holders[name, default: []].append(rank) } }
     }
@@ -263,7 +254,7 @@ struct FileReaders {
 
     /// Notes that the copy of a file on the machine of this rank is damaged.
     mutating func reject(_ file: String, onNodeOf rank: Int) {
-        holders[file]?.removeAll { groups.nodes[$0] == groups.nodes[rank] }
+        holders[file]?.removeAll { machines.names[$0] == machines.names[rank] }
         rejected.insert(file)
     }
 

@@ -46,6 +46,7 @@ package final class DistillationStage: TrainingStage {
     }
 
     private struct Turn {
+        let step: Int, kind: StepKind
         var draws: DistillationDraws
         /// Nil until the student has drawn them.
         var images: Tensor?
@@ -53,6 +54,7 @@ package final class DistillationStage: TrainingStage {
     }
     /// What this step has drawn so far, by microbatch. The critic's update uses the images of the student's again.
     private var turns: [Int: Turn] = [:]
+    private var discriminatorWeights: RangeSet<Int>?
 
     /// Student and critic start from `trained`, the weights of the teacher's network. A student that has imitated the teacher starts from `start`.
     package init(
@@ -74,11 +76,6 @@ package final class DistillationStage: TrainingStage {
         checkpointInterval = configuration.checkpointEverySteps
         let teacher = FrozenTeacher(configuration, denoiser: denoiser, trained: trained)
         step = DistillationStep(denoiser, teacher: teacher.denoiser, configuration, observables: observables)
-        weights = .init(
-            teacher: teacher.weights,
-            student: start?.copied(precision: precision.student)
-                ?? step.critic.studentWeights(from: trained, precision: precision.student, seed: seed),
-            critic: step.critic.weights(from: trained, precision: precision.critic, seed: seed))
         var optimizer = AdamWConfiguration()
         optimizer.matrices = configuration.optimizer
         optimizer.beta1 = Float(configuration.beta1)
@@ -91,9 +88,17 @@ package final class DistillationStage: TrainingStage {
             + (configuration.usesGAN ? [.ganGradient] : [])
         var owner = owner
         // The critic is pulled on every rank, so all need the exact weights of both networks.
-        if configuration.criticPull > 0 { owner?.roundsWeights = false }
+        if configuration.criticPull > 0 { owner?.roundedPrecision = nil }
         let student = NetworkOptimizer(
-            weights.student, optimizer, keepsAverage: true, furtherDecays: configuration.emaFurtherDecays, owner: owner)
+            start?.copied(precision: precision.student)
+                ?? step.critic.studentWeights(from: trained, precision: precision.student, seed: seed),
+            optimizer, keepsAverage: true, furtherDecays: configuration.emaFurtherDecays, owner: owner)
+        let critic = NetworkOptimizer(
+            step.critic.weights(from: trained, precision: precision.critic, seed: seed), optimizer,
+            keepsAverage: false, owner: owner)
+        weights = .init(
+            teacher: teacher.weights(beside: critic), student: student.weights,
+            critic: critic.weights)
         networks = [
             TrainedNetwork(
                 name: "student", optimizer: student,
@@ -104,8 +109,7 @@ package final class DistillationStage: TrainingStage {
                 metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
                     + observed.map(\.rawValue) + shares.losses.map(\.normName)),
             TrainedNetwork(
-                name: "critic",
-                optimizer: NetworkOptimizer(weights.critic, optimizer, keepsAverage: false, owner: owner),
+                name: "critic", optimizer: critic,
                 learningRate: configuration.criticLearningRateSchedule,
                 // The ratio can change, so the number of critic updates is not known in advance.
                 decayPace: student, averageKeep: 0,
@@ -154,10 +158,15 @@ package final class DistillationStage: TrainingStage {
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
+        precondition(
+            turns[microbatch].map { ($0.step, $0.kind) == (index, kind) } != false,
+            "DistillationStage: step \(index) would use what was drawn for another")
         let draws = try turns[microbatch]?.draws ?? draw(step: index, microbatch: microbatch, kind)
         if network == Self.student {
-            let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient)
-            turns[microbatch] = Turn(draws: draws, images: result.images, observedRows: result.observedRows)
+            let result = step.studentGradient(
+                draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
+            turns[microbatch] = Turn(
+                step: index, kind: kind, draws: draws, images: result.images, observedRows: result.observedRows)
             var metrics = [
                 Self.matchingLoss: result.matching?.loss ?? 0, Self.ganLoss: result.adversarialLoss ?? 0,
             ]
@@ -183,7 +192,9 @@ package final class DistillationStage: TrainingStage {
         } else {
             let images = turns[microbatch]?.images ?? step.images(draws, weights)
             let result = step.criticGradient(
-                draws, images: images, observedRows: turns[microbatch]?.observedRows, weights, gradient: gradient)
+                draws, images: images, observedRows: turns[microbatch]?.observedRows, weights, gradient: gradient,
+                discriminatorWeights: discriminatorWeights)
+            discriminatorWeights = result.discriminatorWeights
             var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
             metrics[Self.observableLoss] = result.observableLoss
             metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
@@ -217,7 +228,7 @@ package final class DistillationStage: TrainingStage {
 
     /// Makes the student's calls that need no gradient.
     package func workAhead(step index: Int, kind: StepKind, microbatch: Int) throws {
-        var turn = Turn(draws: try draw(step: index, microbatch: microbatch, kind))
+        var turn = Turn(step: index, kind: kind, draws: try draw(step: index, microbatch: microbatch, kind))
         turn.draws.student = .computed(
             call: turn.draws.student.call, input: step.studentInput(turn.draws, weights.student))
         if kind != .criticAndStudent { turn.images = step.images(turn.draws, weights) }

@@ -21,6 +21,12 @@ package struct FrozenTeacher {
         }
     }
 
+    /// The weights for distribution matching, rounded if the critic's are. Otherwise a critic that starts as the teacher would
+    /// differ from it, and the student would follow the rounding error.
+    package func weights(beside critic: NetworkOptimizer) -> NetworkWeights {
+        critic.rounding != nil && weights.precision == critic.weights.precision ? weights.rounded() : weights
+    }
+
     /// The exact denoiser of the points of `mixture2d`, for the same images as `denoiser`. It computes on the CPU even if
     /// other networks are on a device.
     package static func closedForm(like denoiser: Denoiser) -> FrozenTeacher {

@@ -60,7 +60,7 @@ package final class TeacherStage: TrainingStage {
             .tracked(networks[0].optimizer.weights, on: tape, gradient: gradient))
         let loss = weightedSquaredError(
             denoised.value, clean, weights: sigma.map(denoiser.preconditioning.lossWeight))
-        tape.backward([(denoised, loss.gradient)], isLast: true)
+        tape.backward([(denoised, loss.gradient)], laterWeights: RangeSet())
         return ["loss": loss.loss]
     }
 

@@ -19,25 +19,34 @@ package final class StageSteps {
     package let reduction: GradientReduction
     private var agenda: Agenda { reduction.agenda }
     private let overlaps: Bool
+    private let clock: any LinkClock
+    /// The time in which this rank computed a microbatch of the last step, without waiting for others.
+    private(set) var microbatchSeconds = 0.0
     /// What all learning rates are multiplied by.
     package var rateFactor: Float = 1
     private let flushesSubnormals: Bool
     /// The metrics of each update of this step that is complete.
     private var completed: [Metrics] = []
+    /// The networks whose new weights have not arrived yet.
+    private var travelling: Set<Int> = []
+    /// The result of ``whole(_:of:)``, as long as somebody holds it.
+    private weak var lent: NetworkWeights?
 
     package init(_ stage: any TrainingStage, _ run: RunConfiguration, link: any Link) {
         let networks = stage.networks.map {
             SummedNetwork($0.optimizer, rankCount: link.machines.rankCount, metricCount: $0.metricNames.count)
         }
-        (self.stage, flushesSubnormals) = (stage, run.flushesSubnormals)
+        (self.stage, flushesSubnormals, clock) = (stage, run.flushesSubnormals, link.clock)
         reduction = GradientReduction(
             run.launch.reduction, of: networks, microbatchCount: stage.microbatches, link: link)
         // A device computes a pass in one piece.
         overlaps = link.machines.ranks.count > 1 && stage.networks.allSatisfy { $0.optimizer.weights.device == nil }
         for (index, network) in stage.networks.enumerated() where overlaps {
-            network.optimizer.weights.observer = { [weak reduction] completeFrom in
-                if let completeFrom { reduction?.gradientIsComplete(of: index, from: completeFrom) }
-                reduction?.agenda.advance()
+            network.optimizer.weights.observer = { [weak self] open in
+                guard let self else { return }
+                precondition(!travelling.contains(index), "StageSteps: a network is read while its update travels")
+                if let open { reduction.gradientIsComplete(of: index, except: open) }
+                agenda.advance()
             }
         }
     }
@@ -53,12 +62,18 @@ package final class StageSteps {
     ///
     /// If the caller names the `next` step's kind, it must take that step next.
     package func take(_ step: Int, _ kind: StepKind, next: StepKind? = nil) throws -> Metrics {
-        try Subnormals.flushed(if: flushesSubnormals) { try compute(step, kind, next: next) }
+        let (start, spent) = (clock.seconds, agenda.seconds)
+        defer {
+            microbatchSeconds =
+                max(0, clock.seconds - start - (agenda.seconds - spent)) / Double(reduction.ownMicrobatches.count)
+        }
+        return try Subnormals.flushed(if: flushesSubnormals) { try compute(step, kind, next: next) }
     }
 
     private func compute(_ step: Int, _ kind: StepKind, next: StepKind?) throws -> Metrics {
+        precondition(lent == nil, "StageSteps: a step would overwrite whole weights that are still in use")
         defer { agenda.abandon() }
-        completed = []
+        (completed, travelling) = ([], [])
         stage.readAhead(step: step + 1, microbatches: reduction.ownMicrobatches)
         let updates = stage.updates(of: kind)
         for index in updates {
@@ -98,6 +113,7 @@ package final class StageSteps {
             metrics.append(("gradient_norm.\(network.name)", Double(norm)))
             metrics.append(("learning_rate.\(network.name)", Double(rate)))
         }
+        travelling.insert(index)
         // The next network can use their memory.
         optimizer.weights.removePackedForms()
         if optimizer.isShared {
@@ -107,14 +123,19 @@ package final class StageSteps {
             if let follower = network.follower {
                 follower.weights.move(towards: optimizer.weights, share: follower.share)
             }
+            self.travelling.remove(index)
             self.completed.append(metrics)
         }
     }
 
-    /// A whole set of a network's weights, valid until the next step or the next call. Collective.
+    /// A whole set of a network's weights. Let go of it before the next step or the next call. Collective.
     package func whole(_ values: OwnedValues, of network: Int) throws -> NetworkWeights {
-        try values.whole
-            ?? stage.networks[network].optimizer.weights.replacingValues(by: reduction.whole(values, of: network))
+        if let whole = values.whole { return whole }
+        precondition(lent == nil, "StageSteps: whole weights would overwrite others that are still in use")
+        let whole = try stage.networks[network].optimizer.weights.replacingValues(
+            by: reduction.whole(values, of: network))
+        lent = whole
+        return whole
     }
 
     /// The whole of the stage's result: see ``whole(_:of:)``.

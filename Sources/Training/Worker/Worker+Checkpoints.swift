@@ -74,8 +74,7 @@ extension Worker {
             for folder in search.removed { try lead.notice("removed the old damaged checkpoint \(folder)") }
             found = search.found
         }
-        let choice = String(
-            decoding: try communicator.broadcast(message: Array(identity(of: found).utf8), from: 0), as: UTF8.self)
+        let choice = try communicator.broadcast(value: identity(of: found))
         if communicator.rank > 0 {
             // A file server may show another machine a change only after a while; NFS takes up to a minute.
             let deadline = monotonicSeconds() + Self.agreementSeconds
@@ -97,20 +96,9 @@ extension Worker {
         of candidate: Checkpoint, _ store: CheckpointStore, _ readers: [String: Int]
     ) throws -> RejectedCheckpoint? {
         let own = store.firstDefect(of: candidate, readBy: communicator.rank, readers)
-        let gathered = try communicator.gather(Array(JSONEncoder().encode(own)))
-        var verdict: RejectedCheckpoint?
-        if let lead {
-            for bytes in gathered where verdict == nil {
-                verdict = try JSONDecoder().decode(RejectedCheckpoint?.self, from: Data(bytes))
-            }
-            if let defect = verdict {
-                let rejected = try store.setAside(defect)
-                try lead.notice("\(rejected)")
-                verdict = rejected
-            }
-        }
-        let message = try communicator.broadcast(message: Array(JSONEncoder().encode(verdict)), from: 0)
-        return try JSONDecoder().decode(RejectedCheckpoint?.self, from: Data(message))
+        let rejected = try communicator.gather(value: own).compactMap(\.self).first.map(store.setAside)
+        if let rejected { try lead?.notice("\(rejected)") }
+        return try communicator.broadcast(value: rejected)
     }
 
     private func identity(of checkpoint: Checkpoint?) -> String {

@@ -12,16 +12,19 @@ import Logging
 extension Worker {
     /// Opens the data, converts what is not converted yet, and returns what the networks learn. Collective.
     func prepareData() throws -> any ExampleSource {
+        if let examples = try preparedData() { return examples }
         let source = try kind.open()
         // When a run goes on, its user has read this already.
         if let lead, !FileManager.default.fileExists(atPath: kind.isPrepared ? folder.latents : folder.checkpoints) {
             for note in try kind.notes(on: source) { try lead.notice(note) }
         }
         guard kind.isPrepared else { return source }
-        let preparation = try kind.preparation(of: source)
+        // That of pictures and texts hashes their encoders.
+        let preparation = try leadFirst(kind is any PictureKind) { try kind.preparation(of: source) }
         if let lead {
             for note in preparation.notes { try lead.notice(note) }
             try preparation.begin()
+            RunCache(configuration).outline = kind is any PictureKind ? SourceOutline(source) : nil
             // Before a network has learnt from them, the settings may change.
             if !folder.hasSaved(.teacher) {
                 let outdated = try preparation.parts.reduce(0) { count, part in
@@ -35,7 +38,26 @@ extension Worker {
         for part in preparation.parts { try checkLeftOut(part.files, of: source) }
         // Training cannot reuse this memory, because its tensors have other sizes.
         StoragePool.releaseUnused()
-        return try preparation.examples()
+        return try leadFirst(true, preparation.examples)
+    }
+
+    /// What the launch before has learnt from, without a look at the original data. Nil at the first launch, and if prepared files
+    /// have changed. Collective.
+    private func preparedData() throws -> (any ExampleSource)? {
+        guard ControlEnvironment.isRestart, kind.isPrepared else { return nil }
+        let outline: (any ExampleSource)? = (kind as? ArrayKind)?.outline ?? RunCache(configuration).outline
+        let preparation = try? outline.map(kind.preparation)
+        let isUsable = preparation?.parts.allSatisfy { lead == nil || $0.files.areComplete } ?? false
+        return try communicator.allGather(value: isUsable).contains(false) ? nil : preparation?.examples()
+    }
+
+    /// Calls `body` on rank 0 before the others do, which then find its results in the ``RunCache``. Collective.
+    func leadFirst<Result>(_ othersWait: Bool = true, _ body: () throws -> Result) throws -> Result {
+        guard othersWait else { return try body() }
+        if lead != nil { RunCache(configuration).create() }
+        let first = try lead.map { _ in try body() }
+        try communicator.barrier()
+        return try first ?? body()
     }
 
     /// Says how many pictures were left out. Throws if more than a tenth are broken, because then something is wrong with
@@ -61,16 +83,22 @@ extension Worker {
     /// The ranks share the files. Each file is one batch of fixed size, so its bytes do not depend on the number of
     /// ranks. Good files are kept. Damaged ones are reported and made again.
     ///
-    /// Throws: `BatchFilesError` on rank 0 if there are images of another origin.
+    /// Throws: `BatchFilesError` if there are images of another origin.
     func makeMissing(_ parts: [Preparation.Part], stage: RunStage) throws {
-        let name = stage.rawValue
-        // Only rank 0 checks the files, so that each fault is reported once.
-        var missing: [[Int]] = []
-        if let lead {
-            missing = try parts.map { try $0.files.missing { try lead.notice("\($0); making it again") } }
+        if try communicator.broadcast(value: lead != nil && parts.allSatisfy(\.files.areComplete)) { return }
+        var damage: [String] = []
+        let missing = try parts.map { part in
+            let own = stride(from: communicator.rank, to: part.files.fileCount, by: communicator.size)
+            let missing = try part.files.missing(among: Array(own)) { damage.append($0) }
+            return try communicator.allGather(value: missing).joined().sorted()
         }
-        let told = try communicator.broadcast(message: Array(JSONEncoder().encode(missing)), from: 0)
-        missing = try JSONDecoder().decode([[Int]].self, from: Data(told))
+        for fault in try communicator.gather(value: damage).joined() { try lead?.notice("\(fault); making it again") }
+        try make(missing, of: parts, stage: stage.rawValue)
+        for part in parts where lead != nil { try part.files.noteComplete() }
+        try communicator.barrier()
+    }
+
+    private func make(_ missing: [[Int]], of parts: [Preparation.Part], stage name: String) throws {
         let count = missing.joined().count
         guard count > 0 else { return }
         try lead?.beginStage(
@@ -96,9 +124,9 @@ extension Worker {
 
     /// Returns the pairs of noise and the teacher's image, and makes the missing ones. Collective.
     ///
-    /// Throws: `BatchFilesError` on rank 0 if there are pairs of another teacher.
+    /// Throws: `BatchFilesError` if there are pairs of another teacher.
     func preparePairs(_ source: PairSource) throws -> TeacherPairs {
-        if let lead {
+        if let lead, !source.files.areComplete {
             // The first version began them at the student's noise level, which leads the teacher to images unlike the data.
             if try source.files.removeFiles(where: { $0["sigma"] != nil }) > 0 {
                 try lead.notice("an earlier version made the pairs from too little noise; making them again")

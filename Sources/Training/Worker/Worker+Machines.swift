@@ -7,8 +7,11 @@ import Foundation
 import Glibc
 
 extension Worker {
-    /// The seconds for which a machine looks for a file that rank 0 has written.
-    private static let sightSeconds = 10
+    /// True if a file that another machine has written shows within ten seconds.
+    package static func sees(_ path: String) -> Bool {
+        for _ in 0..<10 where !FileManager.default.fileExists(atPath: path) { Thread.sleep(forTimeInterval: 1) }
+        return FileManager.default.fileExists(atPath: path)
+    }
 
     /// Checks that all machines see the same run folder, because a checkpoint needs the files of all ranks. Collective.
     /// Throws `folderNotShared` on all ranks.
@@ -18,24 +21,23 @@ extension Worker {
         let mark = lead == nil ? "" : ".\(UUID().uuidString)"
         // If nothing can be written, the first save says so.
         let isWritten = lead != nil && FileManager.default.createFile(atPath: "\(folder.path)/\(mark)", contents: nil)
-        let name = String(
-            decoding: try communicator.broadcast(message: Array((isWritten ? mark : "").utf8), from: 0), as: UTF8.self)
+        let name = try communicator.broadcast(value: isWritten ? mark : "")
         guard !name.isEmpty else { return }
         let path = "\(folder.path)/\(name)"
         defer { if isWritten { try? FileManager.default.removeItem(atPath: path) } }
-        var secondsLeft = Self.sightSeconds
-        while !FileManager.default.fileExists(atPath: path), secondsLeft > 0 {
-            Thread.sleep(forTimeInterval: 1)
-            secondsLeft -= 1
-        }
-        let isSeen = FileManager.default.fileExists(atPath: path)
-        let blind = try communicator.gather(Array((isSeen ? "" : nodeName).utf8))
-            .map { String(decoding: $0, as: UTF8.self) }.filter { !$0.isEmpty }
-        let list = Set(blind).sorted().joined(separator: ", ")
-        let message = try communicator.broadcast(message: Array("\(nodeName)\n\(list)".utf8), from: 0)
-        let verdict = String(decoding: message, as: UTF8.self).split(separator: "\n").map(String.init)
-        guard verdict.count == 2 else { return }
-        throw WorkerError.folderNotShared(folder.path, by: verdict[1], writtenOn: verdict[0])
+        let blind = Set(try communicator.allGather(value: Self.sees(path) ? [] : [nodeName]).joined())
+        guard !blind.isEmpty else { return }
+        throw WorkerError.folderNotShared(
+            folder.path, by: blind.sorted().joined(separator: ", "), writtenOn: try machines().names[0])
+    }
+
+    /// Collective.
+    func machines() throws -> Machines { Machines(names: try communicator.allGather(value: nodeName)) }
+
+    /// Says what carries the data between the machines, and warns if they have something faster. Collective.
+    func reportTransport() throws {
+        guard let transport = Transport.ofProcess, try machines().ranks.count > 1 else { return }
+        for line in Transport.report(try communicator.gather(value: transport)) { try lead?.notice(line) }
     }
 
     /// The same weights, frozen, in memory that the ranks of a machine share. Collective.
@@ -44,10 +46,11 @@ extension Worker {
     /// weights. It keeps its own copy if they differ, or if it cannot open the file.
     func sharedOnMachine(_ weights: NetworkWeights) throws -> NetworkWeights {
         guard communicator.size > 1, weights.values.count > 0 else { return weights }
-        let neighbours = NodeGroups(nodes: try fromAllRanks(nodeName)).neighbours(of: communicator.rank)
-        let isOffering = neighbours.count > 1 && neighbours[0] == communicator.rank
+        let machines = try machines()
+        let leader = machines.leader(of: communicator.rank)
+        let isOffering = leader == communicator.rank && machines.names.count { $0 == nodeName } > 1
         let file = isOffering ? MemoryFile(holding: weights.values) : nil
-        let path = try fromAllRanks(file?.path ?? "")[neighbours[0]]
+        let path = try communicator.allGather(value: file?.path ?? "")[leader]
         let storage = Storage(mapping: path, count: weights.values.count)
         // The file has its name until every rank has opened it.
         try withExtendedLifetime(file) { try communicator.barrier() }

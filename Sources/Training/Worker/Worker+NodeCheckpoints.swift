@@ -12,14 +12,7 @@ extension Worker {
         return NodePlace(
             state, store: folder.nodeCheckpoints(of: stage.name),
             shards: own.shards(of: stage.name, runFolder: folder.path),
-            groups: NodeGroups(nodes: try fromAllRanks(nodeName)), communicator)
-    }
-
-    /// Returns the texts that all ranks pass, in rank order. Collective.
-    func fromAllRanks(_ text: String) throws -> [String] {
-        let texts = try communicator.gather(Array(text.utf8)).map { String(decoding: $0, as: UTF8.self) }
-        let message = try communicator.broadcast(message: Array(JSONEncoder().encode(texts)), from: 0)
-        return try JSONDecoder().decode([String].self, from: Data(message))
+            machines: try machines(), communicator)
     }
 
     /// Removes a stage's saves on the disks of the machines, now that its last checkpoint is in the run folder. A
@@ -51,14 +44,11 @@ extension Worker {
     /// Decides which rank reads which file of a checkpoint. Each of these ranks has hashed its files before. Returns
     /// nil if no machine has an intact copy of a file; the checkpoint is then set aside.
     private func agreedReaders(of candidate: Checkpoint, _ nodes: NodePlace) throws -> [String: Int]? {
-        let held = try communicator.gather(Array(JSONEncoder().encode(nodes.shards.files(of: candidate.manifest))))
         var search = FileReaders(
             files: candidate.manifest.files.keys.sorted(),
-            held: try held.map { try JSONDecoder().decode([String].self, from: Data($0)) }, groups: nodes.groups)
+            held: try communicator.gather(value: nodes.shards.files(of: candidate.manifest)), machines: nodes.machines)
         while true {
-            let message = try communicator.broadcast(message: Array(JSONEncoder().encode(search.proposal)), from: 0)
-            let proposal = try JSONDecoder().decode(FileReaders.Proposal.self, from: Data(message))
-            switch proposal {
+            switch try communicator.broadcast(value: search.proposal) {
             case .settled(let readers):
                 return readers
             case .impossible(let file):
@@ -76,12 +66,10 @@ extension Worker {
                     nodes.shards.problem(with: name, of: candidate.manifest).map { (name, $0) }
                 }
                 let report = Dictionary(uniqueKeysWithValues: problems)
-                let reports = try communicator.gather(Array(JSONEncoder().encode(report)))
-                for (rank, bytes) in reports.enumerated() {
-                    let found = try JSONDecoder().decode([String: String].self, from: Data(bytes))
+                for (rank, found) in try communicator.gather(value: report).enumerated() {
                     for (name, problem) in found.sorted(by: { $0.key < $1.key }) {
                         search.reject(name, onNodeOf: rank)
-                        try lead?.notice("\(nodes.groups.nodes[rank]): cannot use a copy: \(problem)")
+                        try lead?.notice("\(nodes.machines.names[rank]): cannot use a copy: \(problem)")
                     }
                 }
                 search.noteChecked(readers)

@@ -64,6 +64,7 @@ package final class Worker {
     /// Runs until the run or the last requested stage is complete, or until the run is stopped.
     package func run() throws -> WorkerEnding {
         try checkFolderIsShared()
+        try reportTransport()
         let ending = try runStages()
         try lead?.leave(ending)
         return ending
@@ -101,7 +102,8 @@ package final class Worker {
         // The student may learn captions without pictures.
         let practised = try configuration.openPrompts() ?? examples
         let pairs =
-            plan.contains(.pairs) ? try preparePairs(PairSource(configuration, teacher.distilled, practised)) : nil
+            plan.contains(.pairs)
+            ? try preparePairs(leadFirst { PairSource(configuration, teacher.distilled, practised) }) : nil
         let bindings =
             plan.contains(.imitate) || plan.contains(.distil) ? ["teacher.sha256": sha256(of: teacher.distilled)] : [:]
         var start: NetworkWeights?
@@ -214,7 +216,7 @@ package final class Worker {
         let state = StageState(stage)
         let nodes = try nodePlace(of: stage, state)
         let start = try restore(stage, state, nodes, bindings: bindings)
-        let link = CommunicatorLink(communicator, Machines(names: try fromAllRanks(nodeName)))
+        let link = CommunicatorLink(communicator, try machines())
         let steps = StageSteps(stage, configuration, link: link)
         if !start.isComplete || !stage.isFinished(at: start.step, stopAfter: configuration.run.stopAfter) {
             try lead?.beginStage(declaration(of: stage, startStep: start.step))
@@ -258,7 +260,7 @@ package final class Worker {
             control.report(
                 ProgressReport(
                     stage: stage.name, step: step, totalSteps: stage.plannedSteps, phase: phase, metrics: metrics,
-                    images: images))
+                    images: images, microbatchSeconds: images > 0 ? steps.microbatchSeconds : nil))
         }
         func measuredMetadata(isLast: Bool) throws -> [String: String] {
             let figures = try watch.measurement?.figures(steps, isLast: isLast) { report(.evaluating) } ?? []

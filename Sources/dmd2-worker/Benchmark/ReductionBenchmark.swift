@@ -96,7 +96,7 @@ package struct ReductionBenchmark {
             // The first round also creates memory pages and connections, so it does not count.
             if round > 0 { seconds.append(end - start) }
         }
-        let reports = try communicator.gather(words: [hash] + seconds.map(\.bitPattern))
+        let reports = try communicator.gather(value: [hash] + seconds.map(\.bitPattern))
         guard communicator.rank == 0 else { return nil }
         let slowest = (1...rounds).map { round in reports.map { Double(bitPattern: $0[round]) }.max() ?? 0 }
         let alone = makeReduction(mode, layout, SelfCommunicator())

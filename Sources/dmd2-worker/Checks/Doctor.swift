@@ -133,8 +133,13 @@ package struct Doctor {
             ?? NetworkWeights(denoiser.layout, precision: precision, seed: seed)
         let critic = CriticNetwork(denoiser, configuration.distil)
             .weights(from: teacher, precision: precision, seed: seed)
+        // An optimiser may round the weights. That of one among many ranks takes little memory.
+        let optimizer = NetworkOptimizer(
+            critic, AdamWConfiguration(), keepsAverage: false, owner: configuration.owner(rank: 0, of: 64))
         return ZeroGradientCheck.finding(
-            denoiser, configuration.distil, teacher: teacher, critic: critic, classes: configuration.network.classes,
+            denoiser, configuration.distil,
+            teacher: FrozenTeacher(denoiser: denoiser, weights: teacher).weights(beside: optimizer), critic: critic,
+            classes: configuration.network.classes,
             seed: seed, whose: stored.map { "teacher of " + describe($0) } ?? "fresh network")
     }
 

@@ -1,3 +1,4 @@
+import DMDCommunication
 import DMDCoordination
 import DMDDevices
 import DMDFiles
@@ -36,7 +37,9 @@ package struct LaunchCheck {
 
     package var mpirun: Finding {
         do {
-            return Finding(.ok, "mpirun", try MPIProgram.path(configuration.launch.mpirun))
+            return Finding(
+                .ok, "mpirun", try MPIProgram(configuration.launch.mpirun, library: MPICommunicator.libraryVersion).path
+            )
         } catch {
             return Finding(.failed, "mpirun", error.problem, advice: error.advice)
         }

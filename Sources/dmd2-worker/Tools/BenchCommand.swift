@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -83,9 +84,10 @@ enum BenchmarkRanks {
     ///
     /// - Throws: a `CommandFailure` if mpirun is missing or a rank fails.
     static func run(_ arguments: [String], ranks: Int, threadsPerRank: Int) async throws {
-        let mpirun = try MPIProgram.path("mpirun")
+        let program = try MPIProgram("mpirun", library: MPICommunicator.libraryVersion)
+        let mpirun = program.path
         let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-        let launch = MPIProgram.arguments(RankPlacement(ranksHere: ranks))
+        let launch = program.arguments(RankPlacement(ranksHere: ranks))
         let result = try await Subprocess.run(
             .path(FilePath(mpirun)), arguments: Arguments(launch + [own, "bench"] + arguments),
             environment: .inherit.updating(["OMP_NUM_THREADS": "\(threadsPerRank)"]), input: .none,

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDCommunication
 import DMDCoordination
 import DMDRecipe
 import DMDRuns
@@ -25,18 +26,15 @@ struct CheckCommand: ParsableCommand {
         let configuration = lengths.configuration
         // This writes nothing, because the next checks may still fail.
         try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
-        // If hosts come and go, their memory is unknown. This machine must at least have room for one rank.
-        let ranksHere = configuration.launch.findsHosts() ? 1 : configuration.launch.ranks
         let kind = configuration.kind
         let examples = try kind.open()
-        let rankBytes = try configuration.checkMemory(
-            ranksHere: ranksHere, dataBytes: configuration.loadedDataBytes(of: examples))
+        let sizes = try configuration.launchSizes(dataBytes: configuration.loadedDataBytes(of: examples))
         // A run does not read its pictures again if it has encoded them.
         let latents = RunFolderLayout(configuration.run.folder).latents
         if !FileManager.default.fileExists(atPath: latents) { try kind.tryExamples(examples) }
         let teacher = configuration.teacher
         return RunCheck(
-            configuration: configuration.recordedYAML, rankBytes: rankBytes,
+            configuration: configuration.recordedYAML, sizes: sizes, mpiLibrary: MPICommunicator.libraryVersion,
             workerSettings: ["run.defaults=\(configuration.run.defaults)"]
                 + (teacher.isGiven ? ["teacher.weightsSHA256=\(teacher.weightsSHA256)"] : []) + lengths.overrides,
             notices: lengths.notices, outgrownTeacherSteps: lengths.outgrownTeacherSteps)

@@ -47,7 +47,7 @@ struct ChooseCommand: ParsableCommand {
             return try continuation(of: RunFolderLayout(source), minutes: minutes, overrides: [])
         }
         let layout = RunFolderLayout(try Recipe.draft(source: source, overrides: overrides.assignments).run.folder)
-        if store, !fresh, holdsRun(layout) {
+        if store, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
             // The run refuses other data.
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
         }

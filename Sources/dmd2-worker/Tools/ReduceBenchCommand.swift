@@ -9,7 +9,8 @@ import DMDTraining
 /// Measures how processes sum their gradients. It starts them with mpirun.
 struct ReduceBenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reduce", abstract: "Time how ranks sum their gradients, and compare the bits.")
+        commandName: "reduce", abstract: "Time how ranks sum their gradients, and compare the bits.",
+        shouldDisplay: false)
 
     @OptionGroup var format: BenchmarkFormat
 

@@ -6,7 +6,7 @@ import Foundation
 /// Measures the latency of status queries to a live run.
 struct StatusBenchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Measure how fast a live run answers.")
+        commandName: "status", abstract: "Measure how fast a live run answers.", shouldDisplay: false)
 
     @OptionGroup var argument: LiveRunArgument
 

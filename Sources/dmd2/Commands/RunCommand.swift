@@ -19,12 +19,22 @@ struct RunCommand: AsyncParsableCommand {
     @Argument(help: "A configuration file, a name that dmd2 config lists, the folder of a run to continue, or data.")
     var config: String
 
+    @Option(
+        help: ArgumentHelp(
+            "Run on the machines of a file with lines NAME slots=N, with a rank in each slot.", valueName: "file"))
+    var hosts: String?
+
     @OptionGroup var budget: BudgetOptions
     @OptionGroup var options: RunOptions
     @OptionGroup var lastStage: LastStageOption
 
     func run() async throws {
         var (path, options) = (config, options)
+        if let hosts {
+            let slots = try HostFile(hosts).hosts().reduce(0) { $0 + $1.slots }
+            options.overrides.assignments.insert(
+                contentsOf: ["launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))"], at: 0)
+        }
         if budget.minutes != nil {
             let choice = try ChosenRun(
                 asking: [config, "--store"] + budget.arguments + options.overrides.arguments

@@ -82,6 +82,8 @@ package enum StatusText {
         if let goodput = status.goodput {
             rows.append(("goodput", PostmortemText.goodput(goodput.ratio, goodput.seconds)))
         }
+        if let transport = status.transport { rows.append(("transport", transport)) }
+        if let slowRank = status.slowRank { rows.append(("slow", "\(slowRank)")) }
         rows += status.ranks.map { ("rank \($0.rank)", rank($0)) }
         if !status.message.isEmpty { rows.append(("now", status.message)) }
         return Rows.text(rows)

@@ -31,7 +31,7 @@ struct MemoryForecastTests {
         let (network, withHead) = (4 * critic.denoiser.layout.elementCount, 4 * critic.layout.elementCount)
         // Parts end between two tensors, so they are only about equal.
         func largestPart(_ ranks: Int) -> Int {
-            4 * (critic.denoiser.layout.parts(rankCount: ranks).map(\.elements.count).max() ?? 0)
+            4 * (critic.denoiser.layout.shards(rankCount: ranks).map(\.elements.count).max() ?? 0)
         }
         #expect(largestPart(2) < network * 6 / 10)
         let counted = forecast(ranks: 1)

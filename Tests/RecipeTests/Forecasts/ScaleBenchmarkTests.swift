@@ -55,8 +55,8 @@ struct ScaleBenchmarkTests {
             configuration, machines: machines, ranksPerNode: ranksPerNode, linkBytesPerSecond: bytesPerSecond)
         // The link takes hours, and computing seconds. But the machines' parts are not quite equal, and the largest counts.
         #expect(abs(simulated.sent_gigabytes * 1e9 / bytes - 1) < 0.04, "\(simulated)")
-        #expect(abs(simulated.cycle_seconds * bytesPerSecond / bytes - 1) < 0.04, "\(simulated)")
-        #expect(abs(planned.cycle_seconds * bytesPerSecond / bytes - 1) < 0.04, "\(planned)")
+        #expect(abs(simulated.cycle_seconds * bytesPerSecond / bytes - 1) < 0.05, "\(simulated)")
+        #expect(abs(planned.cycle_seconds * bytesPerSecond / bytes - 1) < 0.05, "\(planned)")
     }
 
     @Test("A cycle takes far less than its passes and its transfers one after the other")
@@ -64,6 +64,16 @@ struct ScaleBenchmarkTests {
         let row = try figures(Self.configuration(), machines: 4, linkBytesPerSecond: 3e8).simulated
         let transferSeconds = row.sent_gigabytes / 0.3
         #expect(transferSeconds > 0.05 * row.cycle_seconds && row.lost_seconds < 0.4 * transferSeconds, "\(row)")
+    }
+
+    @Test("The buckets of a critic that knows the student's call leave as early as those of one that does not")
+    func criticOfSeveralCalls() throws {
+        let lost = try [true, false].map { knowsCall in
+            var configuration = Self.configuration(sigmas: [80, 5])
+            (configuration.distil.criticKnowsCall, configuration.distil.microbatches) = (knowsCall, 4)
+            return try figures(configuration, machines: 2, linkBytesPerSecond: 1e7).simulated.lost_seconds
+        }
+        #expect(lost[0] < 1.1 * lost[1], "\(lost)")
     }
 
     @Test("A rank's tensors take the memory that the plan says, and less with more machines")

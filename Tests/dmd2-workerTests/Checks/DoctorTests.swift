@@ -69,7 +69,11 @@ struct DoctorTests {
         #expect(short["host file"]?.outcome == .warning)
         #expect(short["host file"]?.measured == "2 hosts with 3 slots, 4 needed: a:2, b:1")
 
-        let unreachable = check { $0.launch.hostFile = run.folder + ".hosts" }["host file"]
+        #expect(check { $0.launch.hostFile = run.folder + ".hosts" }["host file"]?.outcome == .ok)
+        let unreachable = check {
+            $0.launch.hostFile = run.folder + ".hosts"
+            $0.coordinator.endpoint = "tcp://127.0.0.1:5555"
+        }["host file"]
         #expect(unreachable?.outcome == .warning)
         #expect(unreachable?.measured.hasSuffix("; a cannot report to this machine") == true)
         #expect(unreachable?.advice?.contains("coordinator.endpoint=tcp://0.0.0.0:*") == true)

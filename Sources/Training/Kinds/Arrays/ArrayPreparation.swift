@@ -28,7 +28,7 @@ extension ArrayKind {
             let part = Preparation.Part(files: files(kept.prepared.transform, count: kept.count)) { _, _ in
                 throw kept.absence
             }
-            return Preparation([part]) { kept.prepared.only(split(count: kept.count).training) }
+            return Preparation([part]) { kept.prepared.only(members(of: kept.count, heldOut: false)) }
         }
         guard let arrays = (source as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(source)") }
         let (transform, notes) = try keptTransform(for: arrays).map { ($0, []) } ?? newTransform(for: arrays)
@@ -51,7 +51,7 @@ extension ArrayKind {
             return .init(rows)
         }
         return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) {
-            prepared.only(split(count: arrays.count).training)
+            prepared.only(members(of: arrays.count, heldOut: false))
         }
     }
 
@@ -338,6 +338,9 @@ extension ArrayKind {
 
     /// The examples that the run has kept; nil if it has not prepared all of them. It has if another stage has begun.
     func keptExamples() -> PreparedArrays? { hasLearnt ? try? preparedExamples() : nil }
+
+    /// The data as far as a restart needs them; nil if they are not prepared.
+    var outline: KeptArrays? { try? KeptArrays(prepared: preparedExamples(), absence: .notOpen) }
 
     /// All examples that the run has prepared.
     func preparedExamples() throws(CheckpointError) -> PreparedArrays {

@@ -13,9 +13,9 @@ struct PreparedArrays: ExampleSource {
     let sigmaData: Float
     var standardisedDeviation: Float? { sigmaData }
     /// The places of the examples in the files; nil for all.
-    private let members: [Int]?
+    private let members: Subset?
 
-    init(_ files: BatchFiles, _ transform: ArrayTransform, sigmaData: Float, members: [Int]? = nil) {
+    init(_ files: BatchFiles, _ transform: ArrayTransform, sigmaData: Float, members: Subset? = nil) {
         (self.files, self.transform, self.sigmaData, self.members) = (files, transform, sigmaData, members)
     }
 
@@ -26,7 +26,7 @@ struct PreparedArrays: ExampleSource {
     var labels: [Int] { [Int](repeating: 0, count: count) }
 
     /// The same files with only some of their examples.
-    func only(_ members: [Int]) -> Self { Self(files, transform, sigmaData: sigmaData, members: members) }
+    func only(_ members: Subset) -> Self { Self(files, transform, sigmaData: sigmaData, members: members) }
 
     /// The floats for one condition. The files hold only float32, so a float64 is cut into three whole numbers of 22 bits.
     /// Versions without ``ArrayTransform/conditionColumns`` have rounded it to one.
@@ -126,7 +126,7 @@ struct ArrayExamples: OriginalArrays {
     func rows(_ indices: [Int]) throws -> [ArrayData.Row] { try arrays.rows(indices) }
 }
 
-/// The arrays of a run whose files are gone, as the run has kept them.
+/// The arrays of a run whose files are gone or not needed, as the run has kept them.
 struct KeptArrays: OriginalArrays {
     let prepared: PreparedArrays
     /// Why the files cannot be opened.

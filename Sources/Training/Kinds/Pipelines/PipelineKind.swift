@@ -24,7 +24,9 @@ package struct PipelineKind: PictureKind {
         let texts = BatchFiles(
             folder: RunFolderLayout(configuration.run.folder).texts,
             origin: [
-                "text_encoder.sha256": try model.files.sha256(of: model.pipeline.textEncoders.folders),
+                "text_encoder.sha256": try RunCache(configuration).sha256(of: "text encoders", at: model.path) {
+                    try model.files.sha256(of: model.pipeline.textEncoders.folders)
+                },
                 "captions.sha256": source.captionsSHA256,
             ], batch: batch, count: source.count + 1)
         let prompts = [""] + source.captions

@@ -2,7 +2,7 @@ import DMDKernels
 import DMDTensors
 import Testing
 
-@Suite struct LayoutPartsTests {
+@Suite struct LayoutShardsTests {
     private static func layout(_ sizes: [Int]) -> ParameterLayout {
         var layout = ParameterLayout()
         for (index, size) in sizes.enumerated() { _ = layout.add("\(index)", [size], .zeros) }
@@ -15,7 +15,7 @@ import Testing
         "Every tensor belongs to exactly one part, and the parts fill the buffer", arguments: sizes, [1, 2, 3, 7, 64])
     func cover(sizes: [Int], rankCount: Int) {
         let layout = Self.layout(sizes)
-        let parts = layout.parts(rankCount: rankCount)
+        let parts = layout.shards(rankCount: rankCount)
         #expect(parts.count == rankCount)
         #expect(parts.flatMap(\.tensors) == Array(layout.entries.indices))
         #expect(parts.flatMap(\.elements) == Array(0..<layout.elementCount))
@@ -30,7 +30,7 @@ import Testing
     func balance(sizes: [Int], rankCount: Int) {
         let layout = Self.layout(sizes)
         let largest = sizes.map { ($0 + 15) / 16 * 16 }.max() ?? 0
-        for part in layout.parts(rankCount: rankCount) {
+        for part in layout.shards(rankCount: rankCount) {
             #expect(part.elements.count <= layout.elementCount / rankCount + 1 + largest)
         }
     }
@@ -38,17 +38,17 @@ import Testing
     @Test("Tensors of one size are shared out evenly, and a huge one leaves ranks without any")
     func byHand() {
         let even = Self.layout([Int](repeating: 32, count: 12))
-        #expect(even.parts(rankCount: 4).map(\.tensors) == [0..<3, 3..<6, 6..<9, 9..<12])
+        #expect(even.shards(rankCount: 4).map(\.tensors) == [0..<3, 3..<6, 6..<9, 9..<12])
         // The ends of equal parts are 272, 544, 816 and 1088. The nearest ends of tensors are 32, 1056, 1056 and 1088.
         let huge = Self.layout([32, 1024, 32])
-        #expect(huge.parts(rankCount: 4).map(\.tensors) == [0..<1, 1..<2, 2..<2, 2..<3])
+        #expect(huge.shards(rankCount: 4).map(\.tensors) == [0..<1, 1..<2, 2..<2, 2..<3])
     }
 
     @Test("The owners' runs cover a network, evenly but for a piece of the norm", arguments: [1, 2, 3, 7, 64])
     func ownership(rankCount: Int) {
         for sizes in Self.sizes + [[70, 1_000_000, 5, 200_000]] {
             let layout = Self.layout(sizes)
-            let ownership = Ownership(layout, rankCount: rankCount, runLength: 100)
+            let ownership = Ownership(layout, rankCount: rankCount, partLength: 100)
             let runs = Array(ownership.buckets.joined())
             #expect(runs.elements == 0..<layout.elementCount)
             #expect(zip(runs, runs.dropFirst()).allSatisfy { $0.upperBound == $1.lowerBound })
@@ -68,7 +68,7 @@ import Testing
         let expected = layout.entries.reduce(0) {
             $0 + OptimizerStep.sumOfSquares(gradient.pointer + $1.offset, count: $1.count)
         }
-        let ownership = Ownership(layout, rankCount: rankCount, runLength: 30_000)
+        let ownership = Ownership(layout, rankCount: rankCount, partLength: 30_000)
         let sums = (0..<rankCount).map { OptimizerStep.sumsOfSquares(gradient.pointer, in: ownership.pieces(of: $0)) }
         #expect(ownership.total(ofPieces: sums) == expected)
     }

@@ -1,51 +1,30 @@
+import DMDCommunication
 import DMDFiles
 import Testing
 
 @testable import DMDTraining
 
-struct NodeGroupsTests {
-    @Test("Every share is written on its rank's machine and on the next one, for any number of ranks on each")
-    func shares() {
-        for nodes in [
-            ["a", "a", "b", "b"], ["a", "b"], ["a", "a", "a", "b"], ["a", "b", "b", "b", "c"], ["a", "b", "a", "b"],
-        ] {
-            let groups = NodeGroups(nodes: nodes)
-            let order = nodes.enumerated().filter { groups.isLeader($0.offset) }.map(\.element)
-            for owner in nodes.indices {
-                let writers = nodes.indices.filter { groups.shares(writtenBy: $0).contains(owner) }
-                let home = order.firstIndex(of: nodes[owner]) ?? 0
-                #expect(
-                    Set(writers.map { nodes[$0] }) == [nodes[owner], order[(home + 1) % order.count]],
-                    "\(nodes): share \(owner) is written by \(writers)")
-                #expect(writers.count == 2)
-                #expect(groups.shares(writtenBy: owner).first == owner)
-            }
-        }
+struct ShardCopiesTests {
+    @Test(
+        "Every shard has a copy on another machine, and no rank keeps more than it must",
+        arguments: [("aabb", 1), ("ab", 1), ("abab", 1), ("aaabccc", 1), ("aaab", 3), ("abbbc", 2), ("aaaabb", 2)])
+    func copies(machines: String, most: Int) {
+        let names = machines.map(String.init)
+        let keepers = Machines(names: names).keepersOfCopies
+        #expect(names.indices.allSatisfy { names[keepers[$0]] != names[$0] })
+        #expect(keepers.map { keeper in keepers.count { $0 == keeper } }.max() == most)
     }
 
     @Test("A single machine keeps no copies, because they would be lost with it")
-    func oneMachine() {
-        let groups = NodeGroups(nodes: ["a", "a", "a"])
-        #expect((0..<3).map(groups.shares(writtenBy:)) == [[0], [1], [2]])
-        #expect(groups.sharesOnNode(of: 2) == [0, 1, 2])
-        #expect((0..<3).map(groups.isLeader) == [true, false, false])
-    }
-
-    @Test("Copies are spread over the ranks of the next machine")
-    func spread() {
-        let groups = NodeGroups(nodes: ["a", "a", "a", "a", "b", "b"])
-        #expect(groups.shares(writtenBy: 4) == [4, 0, 2])
-        #expect(groups.shares(writtenBy: 5) == [5, 1, 3])
-        #expect(groups.shares(writtenBy: 0) == [0, 4])
-    }
+    func oneMachine() { #expect(Machines(names: ["a", "a", "a"]).keepersOfCopies == []) }
 }
 
 struct FileReadersTests {
-    private let groups = NodeGroups(nodes: ["a", "a", "b"])
+    private let machines = Machines(names: ["a", "a", "b"])
 
     @Test("Each file is read by a rank that has it; if its copy is damaged, by a rank of another machine")
     func search() {
-        var search = FileReaders(files: ["x", "y"], held: [["x", "y"], ["x", "y"], ["x"]], groups: groups)
+        var search = FileReaders(files: ["x", "y"], held: [["x", "y"], ["x", "y"], ["x"]], machines: machines)
         #expect(search.proposal == .check(["x": 0, "y": 1]))
         search.reject("x", onNodeOf: 0)
         search.noteChecked(["x": 0, "y": 1])
@@ -56,9 +35,9 @@ struct FileReadersTests {
 
     @Test("If no machine has an intact copy of a file, the search names the file")
     func nowhere() {
-        var search = FileReaders(files: ["x", "y"], held: [["x"], ["x"], []], groups: groups)
+        var search = FileReaders(files: ["x", "y"], held: [["x"], ["x"], []], machines: machines)
         #expect(search.proposal == .impossible(file: "y"))
-        search = FileReaders(files: ["x"], held: [["x"], ["x"], ["x"]], groups: groups)
+        search = FileReaders(files: ["x"], held: [["x"], ["x"], ["x"]], machines: machines)
         for rank in [1, 2] {
             search.reject("x", onNodeOf: rank)
             search.noteChecked(["x": rank])

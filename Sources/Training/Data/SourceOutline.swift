@@ -1,0 +1,30 @@
+import DMDDatasets
+import Foundation
+
+/// All that a run needs of its pictures once they are prepared. A restart reads this instead of their folders and captions.
+struct SourceOutline: ExampleSource, Codable {
+    let count: Int, height: Int, width: Int, channels: Int, classCount: Int
+    let labels: [Int], captions: [String]
+    let hasImages: Bool
+    var memoryByteCount: Int { 0 }
+
+    init(_ source: any ExampleSource) {
+        (count, height, width, channels) = (source.count, source.height, source.width, source.channels)
+        (classCount, labels, captions, hasImages) = (
+            source.classCount, source.labels, source.captions, source.hasImages
+        )
+    }
+
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages { throw .notOpen }
+}
+
+extension DatasetError {
+    static let notOpen = readFailed(path: "data.source", reason: "a restart does not open it")
+}
+
+extension RunCache {
+    var outline: SourceOutline? {
+        get { self["outline"].flatMap { try? JSONDecoder().decode(SourceOutline.self, from: Data($0)) } }
+        nonmutating set { self["outline"] = (try? JSONEncoder().encode(newValue)).map(Array.init) }
+    }
+}
