@@ -16,6 +16,17 @@
 dmd2=${DMD2:-$(command -v dmd2 || echo .build/release/dmd2)}
 export SLURM_CPU_BIND=none
 
+# With --no-kill, Slurm 22 lets a job idle to its time limit if the node of this script fails. So up to two others look out for that.
+watchers=$((${SLURM_JOB_NUM_NODES:-1} > 2 ? 2 : ${SLURM_JOB_NUM_NODES:-1} - 1))
+if [[ $watchers -gt 0 ]]; then
+    srun --quiet --overlap --no-kill --mpi=none --nodes=$watchers --ntasks=$watchers --exclude="$SLURMD_NODENAME" \
+        --input=none --output=none --error=none bash -c '
+            while sleep 60; do
+                nodes=$(squeue --noheader --states=RUNNING --jobs="$SLURM_JOB_ID" --format=%N)
+                if [[ -n $nodes ]] && ! scontrol show hostnames "$nodes" | grep -qxF "$0"; then scontrol requeue "$SLURM_JOB_ID"; fi
+            done' "$SLURMD_NODENAME" 2>/dev/null &
+fi
+
 "$dmd2" run "$@" \
     --set "launch.ranks=$SLURM_NTASKS" --set "launch.threadsPerRank=${SLURM_CPUS_PER_TASK:-1}" &
 run=$!
