@@ -18,7 +18,13 @@ package final class LastingThread {
     /// True from ``begin(_:)`` to the end of ``wait()``.
     private(set) var hasJob = false
 
-    init() {
+    /// With `isCaller`, the owner's own thread does each job at once.
+    init(isCaller: Bool = false) {
+        desk.isAwaited.store(isCaller, ordering: .relaxed)
+        if isCaller {
+            thread = pthread_self()
+            return
+        }
         thread = startThread { [desk] in
             while true {
                 desk.begun.wait()
@@ -41,6 +47,7 @@ package final class LastingThread {
 
     func begin(_ job: @escaping Job) {
         precondition(!hasJob, "LastingThread: a second job begins before the first has ended")
+        if isCurrent { return (hasJob, desk.outcome) = (true, Result(catching: job)) }
         (hasJob, desk.job) = (true, job)
         desk.isBusy.store(true, ordering: .relaxed)
         desk.begun.signal()
@@ -48,9 +55,11 @@ package final class LastingThread {
 
     func wait() throws(CommunicationError) {
         guard hasJob else { return }
-        desk.isAwaited.store(true, ordering: .relaxed)
-        desk.ended.wait()
-        desk.isAwaited.store(false, ordering: .relaxed)
+        if !isCurrent {
+            desk.isAwaited.store(true, ordering: .relaxed)
+            desk.ended.wait()
+            desk.isAwaited.store(false, ordering: .relaxed)
+        }
         hasJob = false
         try desk.outcome?.get()
     }

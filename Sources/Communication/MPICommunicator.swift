@@ -7,7 +7,8 @@ import Glibc
 package final class MPICommunicator: Communicator {
     package let rank: Int, size: Int
     package let collectives = CollectiveCounter()
-    package let thread = LastingThread()
+    package let thread: LastingThread
+    private let owner = pthread_self()
     private let world: MPI_Comm = shim_mpi_comm_world()
     /// MPI counts are `Int32`. Larger buffers travel in messages of at most this many elements.
     private let messageLength: Int
@@ -21,8 +22,18 @@ package final class MPICommunicator: Communicator {
     /// What the library that this process has loaded calls itself. It needs no communicator.
     package static var libraryVersion: String { text(MPI_Get_library_version) }
 
-    /// Initialises MPI, which waits for the other processes of the job.
-    package init(messageLength: Int32 = .max) throws(CommunicationError) {
+    /// True if mpirun has started all ranks on this machine.
+    package static var isOnOneMachine: Bool {
+        guard let here = getenv("OMPI_COMM_WORLD_LOCAL_SIZE"), let all = getenv("OMPI_COMM_WORLD_SIZE") else {
+            return false
+        }
+        return atoi(here) == atoi(all)
+    }
+
+    /// Initialises MPI, which waits for the other processes of the job. Where nothing `overlaps`, its thread is the caller's, because
+    /// to wake another would double the time of small sums.
+    package init(messageLength: Int32 = .max, overlaps: Bool = !isOnOneMachine) throws(CommunicationError) {
+        thread = LastingThread(isCaller: !overlaps)
         var (rank, size, provided): (Int32, Int32, Int32) = (0, 0, 0)
         // During a message, a waiting rank lets others have the core. A value from `mpirun --mca` or the user stays.
         setenv("OMPI_MCA_mpi_yield_when_idle", "1", 0)
@@ -48,7 +59,7 @@ package final class MPICommunicator: Communicator {
     }
 
     package func abort(code: Int32) -> Never {
-        if !thread.hasJob { try? thread.run { MPI_Abort(self.world, code) } }
+        if pthread_self() == owner, !thread.hasJob { try? thread.run { MPI_Abort(self.world, code) } }
         endRank(code)
     }
 

@@ -59,8 +59,8 @@ struct MPIRankTests {
     @Test(
         "An MPI rank works", .enabled(if: expectedRankCount != nil, "the test of MPI jobs starts it under mpirun"))
     func rank() throws {
-        // Five elements or bytes a message: every larger buffer travels in several pieces.
-        let communicator = try MPICommunicator(messageLength: 5)
+        // Five elements or bytes a message: every larger buffer travels in several pieces. Three ranks call MPI themselves.
+        let communicator = try MPICommunicator(messageLength: 5, overlaps: Self.expectedRankCount != 3)
         #expect(MPICommunicator.isLaunched)
         #expect(communicator.size == Self.expectedRankCount)
         #expect(try collectiveFaults(communicator) == [])
