@@ -173,7 +173,7 @@ package struct HostPool: Equatable, Sendable {
         let possible = min(maxRanks, trusted(at: now).reduce(0) { $0 + $1.slots })
         guard placement.rankCount < possible else { return nil }
         return memoryShortage(at: now)
-            ?? "\(possible) ranks would share the microbatches unevenly, and be no faster than \(placement.rankCount)"
+            ?? "the busiest of \(possible) ranks would have as many microbatches as the busiest of \(placement.rankCount)"
     }
 
     /// Why the largest launch that has slots does not fit; nil if it does, or if there is none.

@@ -71,9 +71,9 @@ struct LaunchPlan: Sendable {
     }
 
     /// Variables that every rank needs.
-    func environment(endpoint: String, launchNumber: Int, on placement: RankPlacement, isRestart: Bool) -> [String:
-        String]
-    {
+    func environment(
+        endpoint: String, launchNumber: Int, on placement: RankPlacement, isRestart: Bool
+    ) -> [String: String] {
         [
             ControlEnvironment.endpoint: endpoint, ControlEnvironment.launchNumber: "\(launchNumber)",
             ControlEnvironment.formerLaunchNumber: "\(launchNumber)", ControlEnvironment.hosts: placement.description,

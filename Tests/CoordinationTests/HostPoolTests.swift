@@ -30,7 +30,7 @@ import Testing
         let pool = HostPool(
             slots([("a", 63)]), policy: .init(sizes: counts.map { .init(ranks: $0) }, growAfterSeconds: 0))
         let placement = try #require(pool.placement(at: 0))
-        #expect(pool.reasonForSpareSlots(beside: placement, at: 0)?.hasSuffix("no faster than 43") == true)
+        #expect(pool.reasonForSpareSlots(beside: placement, at: 0)?.hasSuffix("busiest of 43") == true)
     }
 
     @Test("A launch fits into the memory that its hosts have reported, or the run waits and says why")

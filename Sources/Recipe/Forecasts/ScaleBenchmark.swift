@@ -125,13 +125,13 @@ package struct ScaleBenchmark {
         func kind(_ step: Int) -> StepKind { step.isMultiple(of: ratio) ? .criticAndStudent : .criticOnly }
         // The first step also packs the teacher and fills the pool.
         _ = try steps.take(0, kind(0), next: kind(1))
-        let (sent, agenda) = (link.sentByteCount, steps.reduction.agenda)
+        let sent = link.sentByteCount
         var record = Record(microbatches: steps.reduction.ownMicrobatches.count)
         for step in 1...ratio * cycles {
-            let (start, spent) = (link.clock.seconds, agenda.seconds)
+            let start = link.clock.seconds
             _ = try steps.take(step, kind(step), next: kind(step + 1))
             record.seconds.append(link.clock.seconds - start)
-            record.passSeconds.append(link.clock.seconds - start - (agenda.seconds - spent))
+            record.passSeconds.append(steps.microbatchSeconds * Double(record.microbatches))
         }
         record.sentBytes = link.sentByteCount - sent
         record.tensorBytes = StoragePool.allocatedByteCount + steps.reduction.buffers.byteCount

@@ -35,8 +35,8 @@ struct BlockChecksums: Sendable {
 
     /// The whole blocks around some of `count` numbers.
     static func blocks(around range: Range<Int>, of count: Int) -> Range<Int> {
-        range.lowerBound / length
-            * length..<max(range.upperBound, min(count, (range.upperBound + length - 1) / length * length))
+        let (start, end) = (range.lowerBound / length * length, (range.upperBound + length - 1) / length * length)
+        return start..<max(range.upperBound, min(count, end))
     }
 
     /// `values` are whole blocks, from the number `first` on.

@@ -1,4 +1,4 @@
-import DMDDatasets
+package import DMDDatasets
 import Foundation
 
 /// All that a run needs of its pictures once they are prepared. A restart reads this instead of their folders and captions.
@@ -22,9 +22,12 @@ extension DatasetError {
     static let notOpen = readFailed(path: "data.source", reason: "a restart does not open it")
 }
 
-extension RunCache {
-    var outline: SourceOutline? {
-        get { self["outline"].flatMap { try? JSONDecoder().decode(SourceOutline.self, from: Data($0)) } }
-        nonmutating set { self["outline"] = (try? JSONEncoder().encode(newValue)).map(Array.init) }
+extension PictureKind {
+    package var outline: (any ExampleSource)? {
+        RunCache(configuration)["outline"].flatMap { try? JSONDecoder().decode(SourceOutline.self, from: Data($0)) }
+    }
+
+    package func keepOutline(of examples: any ExampleSource) {
+        RunCache(configuration)["outline"] = (try? JSONEncoder().encode(SourceOutline(examples))).map(Array.init)
     }
 }

@@ -200,8 +200,7 @@ struct SharedWork {
 
         /// The result, on all ranks. Collective.
         func get() throws -> Outcome {
-            let message = try communicator.broadcast(message: Array(JSONEncoder().encode(outcome)), from: rank)
-            return try outcome ?? JSONDecoder().decode(Outcome.self, from: Data(message))
+            try communicator.broadcast(value: outcome.map { [$0] } ?? [], from: rank)[0]
         }
     }
 

@@ -34,6 +34,11 @@ package protocol DataKind: Sendable {
     /// How the run converts `examples`, which ``open()`` returned. It writes nothing yet.
     func preparation(of examples: any ExampleSource) throws -> Preparation
 
+    /// What a restart passes to ``preparation(of:)`` instead of opening the data. By default nil, and it opens them.
+    var outline: (any ExampleSource)? { get }
+    /// Saves what ``outline`` needs beside the prepared files.
+    func keepOutline(of examples: any ExampleSource)
+
     /// What people should know about the data before the networks learn them: a line for each thing.
     func notes(on examples: any ExampleSource) throws -> [String]
 
@@ -87,6 +92,8 @@ extension DataKind {
     package var hasClassifier: Bool { false }
     package var isPrepared: Bool { false }
     package func preparation(of examples: any ExampleSource) -> Preparation { Preparation { examples } }
+    package var outline: (any ExampleSource)? { nil }
+    package func keepOutline(of examples: any ExampleSource) {}
     package func notes(on examples: any ExampleSource) -> [String] { [] }
     package func tryExamples(_ examples: any ExampleSource) {}
     package func findings(beforePreparationOf examples: any ExampleSource) -> [Finding] { findings(on: examples) }

@@ -21,7 +21,7 @@ package final class StageSteps {
     private let overlaps: Bool
     private let clock: any LinkClock
     /// The time in which this rank computed a microbatch of the last step, without waiting for others.
-    private(set) var microbatchSeconds = 0.0
+    package private(set) var microbatchSeconds = 0.0
     /// What all learning rates are multiplied by.
     package var rateFactor: Float = 1
     private let flushesSubnormals: Bool

@@ -24,7 +24,7 @@ extension Worker {
         if let lead {
             for note in preparation.notes { try lead.notice(note) }
             try preparation.begin()
-            RunCache(configuration).outline = kind is any PictureKind ? SourceOutline(source) : nil
+            kind.keepOutline(of: source)
             // Before a network has learnt from them, the settings may change.
             if !folder.hasSaved(.teacher) {
                 let outdated = try preparation.parts.reduce(0) { count, part in
@@ -45,8 +45,7 @@ extension Worker {
     /// have changed. Collective.
     private func preparedData() throws -> (any ExampleSource)? {
         guard ControlEnvironment.isRestart, kind.isPrepared else { return nil }
-        let outline: (any ExampleSource)? = (kind as? ArrayKind)?.outline ?? RunCache(configuration).outline
-        let preparation = try? outline.map(kind.preparation)
+        let preparation = try? kind.outline.map(kind.preparation)
         let isUsable = preparation?.parts.allSatisfy { lead == nil || $0.files.areComplete } ?? false
         return try communicator.allGather(value: isUsable).contains(false) ? nil : preparation?.examples()
     }

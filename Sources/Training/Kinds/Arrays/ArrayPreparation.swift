@@ -339,8 +339,7 @@ extension ArrayKind {
     /// The examples that the run has kept; nil if it has not prepared all of them. It has if another stage has begun.
     func keptExamples() -> PreparedArrays? { hasLearnt ? try? preparedExamples() : nil }
 
-    /// The data as far as a restart needs them; nil if they are not prepared.
-    var outline: KeptArrays? { try? KeptArrays(prepared: preparedExamples(), absence: .notOpen) }
+    package var outline: (any ExampleSource)? { try? KeptArrays(prepared: preparedExamples(), absence: .notOpen) }
 
     /// All examples that the run has prepared.
     func preparedExamples() throws(CheckpointError) -> PreparedArrays {
