@@ -63,7 +63,10 @@ struct SuperviseCommand: ParsableCommand {
         let server = try statusServer(configuration.coordinator)
         try nodeFolder?.make()
         let folder = try OwnedRunFolder(configuration, recording: check.configuration, fresh: fresh)
-        if makesKeys { try KeyFolder(ownKeys).createIfUnusable() }
+        if makesKeys {
+            try KeyFolder(ownKeys).createIfUnusable()
+            tell("other machines can connect, with the keys in \(ownKeys)")
+        }
         let socket = try early ?? Self.socket(configuration, fresh: fresh)
         if options.run.fresh, !fresh, !goOn { tell("--fresh was for the first start of this job; the run continues") }
         check.notices.forEach(tell)

@@ -40,4 +40,14 @@ import Testing
         #expect(counters.launches == 3 && counters.checkpoints == 1 && counters.failedCheckpoints == 1)
         #expect(counters.lostRanks == 1 && counters.failedWorkers == 2)
     }
+
+    @Test("A rank whose death mpirun notices counts once, and a change of hosts does not")
+    func killedRank() {
+        var counters = RunCounters()
+        let reasons: [[RunEvent]] = [[], [.resize(reason: "")], [.rankLost(rank: 1, reason: "", silentSeconds: 1)], []]
+        for event in reasons.flatMap({ [.launchStarted(ranks: 2), .ranksComplete] + $0 }) {
+            counters.note(.event(launchNumber: 1, event))
+        }
+        #expect(counters.lostRanks == 2)
+    }
 }

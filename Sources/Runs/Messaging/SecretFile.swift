@@ -74,7 +74,8 @@ package struct SecretFileError: ErrorWithExitStatus, Equatable, CustomStringConv
     package static func unreadable(path: String, reason: String) -> Self {
         Self(
             description: "cannot read \(path): \(reason); copy it from the original key folder, or make new keys with "
-                + "dmd2 keys new FOLDER")
+                + "dmd2 keys new FOLDER; to watch another user's run, get its status.secret and coordinator.public, and set DMD2_KEYS"
+        )
     }
 
     static func notMade(path: String, reason: String) -> Self {

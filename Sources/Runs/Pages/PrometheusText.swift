@@ -158,6 +158,8 @@ package struct RunCounters: Sendable, Equatable {
     package private(set) var checkpoints = 0
     package private(set) var failedCheckpoints = 0
     package private(set) var lostRanks = 0
+    /// True while all ranks are there, and no event has given a reason for the launch to end.
+    private var isUndisturbed = false
     /// Ranks that said why they leave.
     package private(set) var failedWorkers = 0
     package private(set) var messages: [Arrival: Int] = [:]
@@ -171,12 +173,16 @@ package struct RunCounters: Sendable, Equatable {
     /// The journal gets this entry.
     package mutating func note(_ entry: JournalEntry) {
         switch entry {
-        case .event(_, .launchStarted): launches += 1
+        case .event(_, .launchStarted):
+            // mpirun usually notices a dead rank first, and then no event names it.
+            (launches, lostRanks, isUndisturbed) = (launches + 1, lostRanks + (isUndisturbed ? 1 : 0), false)
+        case .event(_, .ranksComplete): isUndisturbed = true
+        case .event(_, .resize), .event(_, .collapsed): isUndisturbed = false
         case .stepsCompleted(_, let stage, let firstStep, let kinds): note(stage: stage, firstStep: firstStep, kinds)
         case .checkpointCommitted: checkpoints += 1
         case .event(_, .checkpointFailed): failedCheckpoints += 1
-        case .event(_, .rankLost): lostRanks += 1
-        case .event(_, .workerFailed): failedWorkers += 1
+        case .event(_, .rankLost): (lostRanks, isUndisturbed) = (lostRanks + 1, false)
+        case .event(_, .workerFailed): (failedWorkers, isUndisturbed) = (failedWorkers + 1, false)
         default: break
         }
     }
