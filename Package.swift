@@ -110,9 +110,10 @@ let package = Package(
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
+        module("ONNX", ["DMDTensors", "DMDKernels", "DMDFiles"]),
         // Level 4
         module(
-            "Models", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDFiles"], hotSettings,
+            "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDDevices", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
         // Level 5: what other packages use
         module("Library", ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
@@ -125,7 +126,7 @@ let package = Package(
             "Training",
             [
                 "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDDatasets",
+                "DMDDatasets", "DMDONNX",
                 "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", yams, logging,
             ]),
         // Level 7
@@ -170,6 +171,7 @@ let package = Package(
             "Diffusion",
             ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDDevices", "DMDKernels", "DMDFiles", "DMDTestSupport"],
             resources: [.copy("Fixtures")]),
+        tests("ONNX", ["DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], resources: [.copy("Fixtures")]),
         tests("Evaluation", ["DMDEvaluation", "DMDTensors", "DMDFiles"]),
         tests(
             "Models",

@@ -282,6 +282,8 @@ extension StableHLOModule.Value {
     package func tanh() -> Self { make("tanh", [self], type) }
     /// The error function. Φ(x) = (1 + erf(x / √2)) / 2. It comes from CHLO, which XLA reads beside StableHLO.
     package func erf() -> Self { make("erf", [self], type, dialect: "chlo") }
+    package func floor() -> Self { make("floor", [self], type) }
+    package func power(_ exponent: Self) -> Self { elementwise("power", exponent) }
     package func sine() -> Self { make("sine", [self], type) }
     package func cosine() -> Self { make("cosine", [self], type) }
 

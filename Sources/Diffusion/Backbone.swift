@@ -12,7 +12,7 @@ package protocol Backbone: Sendable {
     /// The feature that a discriminator reads if nobody names one. By default it is the last.
     var headFeature: Feature? { get }
 
-    /// The channels of the embedding's vector.
+    /// The channels of the embedding's vector; 0 if nothing may be added to it.
     var embeddingChannels: Int { get }
 
     /// The embedding of noise level and condition. The noise levels are given as c_noise, `[N]`. A network only reads the
@@ -31,6 +31,9 @@ package protocol Backbone: Sendable {
     /// True if only kernels read and write numbers of tensors. Other networks cannot run on a device.
     var isMadeOfKernels: Bool { get }
 
+    /// True if it must not be called between the steps of a discrete schedule, whose index may choose a row of a table.
+    var knowsOnlySteps: Bool { get }
+
     /// Returns a condition in the form that the network reads, for benchmarks and forecasts. Its content means nothing.
     func exampleCondition(count: Int) -> Condition
 
@@ -40,6 +43,7 @@ package protocol Backbone: Sendable {
 
 extension Backbone {
     package var headFeature: Feature? { features.last }
+    package var knowsOnlySteps: Bool { false }
     package var isMadeOfKernels: Bool { true }
     package func exampleCondition(count: Int) -> Condition { Condition(labels: [Int](repeating: 0, count: count)) }
     package func isAdaptable(_ layer: String) -> Bool { false }
@@ -79,7 +83,7 @@ package struct Feature: Sendable, Equatable {
 package struct Embedding {
     /// `[N, E]`. A network may make a single row for all examples.
     package var vector: Variable
-    /// The states of a text's words, `[N, T, K]`; nil in a network that reads none.
+    /// The states of a text's words or of a map's patches, `[N, T, K]`; nil in a network that reads none.
     package var text: Variable?
     /// How many of these states come before the padding, `[N]`; nil if the network reads all.
     package let textLengths: Tensor?

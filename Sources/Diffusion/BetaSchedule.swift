@@ -1,6 +1,6 @@
 import Glibc
 
-/// The noise levels of √ā x0 + √(1 - ā) eps, where ā is the running product of 1 - beta.
+/// The betas of √ā x0 + √(1 - ā) eps, where ā is the running product of 1 - beta.
 package struct BetaSchedule: Sendable {
     /// √beta rises evenly from √0.00085 to √0.012.
     package static let stableDiffusion = BetaSchedule(first: 0.000_85, last: 0.012, rootsAreEven: true)
@@ -12,25 +12,45 @@ package struct BetaSchedule: Sendable {
     package let rootsAreEven: Bool
     /// The beta of each level.
     package let betas: [Double]
-    private let sigmas: [Double]
 
-    package init(first: Double, last: Double, rootsAreEven: Bool) {
+    package init(first: Double, last: Double, rootsAreEven: Bool, steps: Int = NoiseSchedule.levels) {
         (self.first, self.last, self.rootsAreEven) = (first, last, rootsAreEven)
         let ends = rootsAreEven ? (first.squareRoot(), last.squareRoot()) : (first, last)
-        betas = (0..<NoiseSchedule.levels).map { index in
-            let value = ends.0 + (ends.1 - ends.0) * Double(index) / Double(NoiseSchedule.levels - 1)
+        betas = (0..<steps).map { index in
+            let value = ends.0 + (ends.1 - ends.0) * Double(index) / Double(steps - 1)
             return rootsAreEven ? value * value : value
-        }
-        var kept = 1.0
-        sigmas = betas.map { beta in
-            kept *= 1 - beta
-            return ((1 - kept) / kept).squareRoot()
         }
     }
 }
 
-extension BetaSchedule: NoiseProcess {
-    func sigma(_ index: Int) -> Float { Float(sigmas[index]) }
+/// The steps of a process that keeps the variance. If there are not 1000, each level is the nearest step.
+struct DiscreteSchedule: NoiseProcess {
+    private let sigmas: [Double]
+
+    init(betas: [Double]) {
+        var kept = 1.0
+        sigmas = betas.map { beta in
+            kept *= 1 - beta
+            return min(((1 - kept) / kept).squareRoot(), Double(NoiseSchedule.pureNoise))
+        }
+    }
+
+    /// ā = cos²(π/2 (t + offset) / (1 + offset)), with betas of at most 0.999 (Nichol and Dhariwal 2021).
+    init(cosineSteps steps: Int, offset: Double) {
+        func kept(_ step: Int) -> Double {
+            pow(cos(.pi / 2 * (Double(step) / Double(steps) + offset) / (1 + offset)), 2)
+        }
+        self.init(betas: (0..<steps).map { min(0.999, 1 - kept($0 + 1) / kept($0)) })
+    }
+
+    var steps: [Float] { sigmas.map { Float($0) } }
+    var stepCount: Int { sigmas.count }
+    func nearest(_ sigma: Float) -> Float { Float(sigmas[Int(time(sigma).rounded())]) }
+    func signal(_ sigma: Float) -> Float { 1 / (1 + sigma * sigma).squareRoot() }
+
+    func sigma(_ index: Int) -> Float {
+        Float(sigmas[(index * (sigmas.count - 1) + NoiseSchedule.levels / 2 - 1) / (NoiseSchedule.levels - 1)])
+    }
 
     func time(_ sigma: Float) -> Float {
         let (s, last) = (Double(sigma), sigmas.count - 1)

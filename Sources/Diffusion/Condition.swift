@@ -5,8 +5,8 @@
 package struct Condition: Sendable, Equatable {
     /// The class of each image, counted from 0; nil if it is not known.
     package let labels: [Int?]
-    /// The numbers of each image, such as an energy and an angle; empty if they are not known. They enter a network as
-    /// they are, so they should have a mean of about 0 and a deviation of about 1.
+    /// The numbers of each image, such as an energy, a class number, a map or tokens: flat arrays, side by side; empty if they
+    /// are not known. They enter a network as they are, and its configuration has their sizes.
     package let numbers: [[Float]]
     /// The caption of each image; empty if there are no captions.
     package let captions: [String]

@@ -29,6 +29,9 @@ package struct Denoiser: Sendable {
 
     package func shape(_ count: Int) -> Shape { Shape(count, imageShape.height, imageShape.width, imageShape.channels) }
 
+    /// The nearest level at which the network can be called.
+    package func known(_ sigma: Float) -> Float { backbone.knowsOnlySteps ? schedule.nearest(sigma) : sigma }
+
     /// The denoised images. Shapes: x and the result `[N, H, W, C]`; sigma `[N]`.
     package func callAsFunction(
         _ x: Variable, sigma: [Float], condition: Condition, _ weights: BoundWeights

@@ -15,6 +15,8 @@ struct FlowSchedule: NoiseProcess {
 
     private func sigma(unshifted t: Double) -> Float { min(Float(shift * t / (1 - t)), NoiseSchedule.pureNoise) }
 
+    func signal(_ sigma: Float) -> Float { 1 / (1 + sigma) }
+
     func time(_ sigma: Float) -> Float { Float(Double(NoiseSchedule.levels) * Double(sigma) / (1 + Double(sigma))) }
 
     /// They begin below pure noise, because the error of Heun's method grows with the width of a step in sigma.

@@ -31,6 +31,8 @@ package struct KarrasSchedule: Sendable, Equatable {
 }
 
 extension KarrasSchedule: NoiseProcess {
+    func signal(_ sigma: Float) -> Float { 1 }
+
     func time(_ sigma: Float) -> Float {
         let ends = (pow(sigmaMin, 1 / rho), pow(sigmaMax, 1 / rho))
         let share = (pow(Double(sigma), 1 / rho) - ends.0) / (ends.1 - ends.0)

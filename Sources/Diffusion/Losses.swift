@@ -71,7 +71,7 @@ package func criticLossWeights(sigma: [Float], _ preconditioning: Preconditionin
         // This is the teacher's weight in the form that DMD2 uses, which rounds differently.
         let dataVariance = preconditioning.sigmaData * preconditioning.sigmaData
         return sigma.map { 1 / ($0 * $0) + 1 / dataVariance }
-    case .epsilon, .v, .flow: return sigma.map(preconditioning.lossWeight)
+    case .epsilon, .v, .flow, .reverseFlow, .x0, .denoiser: return sigma.map(preconditioning.lossWeight)
     }
 }
 

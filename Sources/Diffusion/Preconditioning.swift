@@ -11,6 +11,21 @@ package enum Prediction: String, Sendable, CaseIterable, Codable {
     case v
     /// The velocity eps - x0, given (1 - t) x0 + t eps (Lipman et al. 2023).
     case flow
+    /// The velocity towards the data, x0 - eps, given the same.
+    case reverseFlow
+    /// The clean image, given the noisy one of the schedule's process.
+    case x0
+    /// The clean image, given x0 + s eps and s: a network with its own preconditioning.
+    case denoiser
+
+    /// The schedule that most such networks are trained with.
+    package var usualSchedule: NoiseSchedule {
+        switch self {
+        case .edm, .denoiser: .karras
+        case .epsilon, .v, .x0: .ddpm
+        case .flow, .reverseFlow: .flow
+        }
+    }
 }
 
 /// How a network becomes a denoiser: D(x; s) = c_skip x + c_out F(c_in x; c_noise), for x = x0 + s eps.
@@ -23,13 +38,16 @@ package enum Prediction: String, Sendable, CaseIterable, Codable {
 /// | epsilon | 1 | -s | 1/√(1+s²) | T(s) |
 /// | v | 1/(1+s²) | -s/√(1+s²) | 1/√(1+s²) | T(s) |
 /// | flow | 1/(1+s) | -s/(1+s) | 1/(1+s) | T(s) |
+/// | reverseFlow | 1/(1+s) | s/(1+s) | 1/(1+s) | T(s) |
+/// | x0 | 0 | 1 | alpha | T(s) |
+/// | denoiser | 0 | 1 | 1 | s |
 ///
 /// c_in is the process's alpha: √ā = 1/√(1+s²) where the variance is preserved, 1 - t = 1/(1+s) on the linear path. The
 /// rest follows from solving the prediction for x0.
 package struct Preconditioning: Sendable, Equatable {
     package let prediction: Prediction
     package let schedule: NoiseSchedule
-    /// Standard deviation of the images, in units of pixel value in -1...1; read by `edm` only.
+    /// Standard deviation of the images, in units of pixel value in -1...1.
     package let sigmaData: Float
 
     package init(prediction: Prediction = .edm, schedule: NoiseSchedule = .karras, sigmaData: Float) {
@@ -44,7 +62,8 @@ package struct Preconditioning: Sendable, Equatable {
         case .edm: dataVariance / (sigma * sigma + dataVariance)
         case .epsilon: 1
         case .v: 1 / (1 + sigma * sigma)
-        case .flow: 1 / (1 + sigma)
+        case .flow, .reverseFlow: 1 / (1 + sigma)
+        case .x0, .denoiser: 0
         }
     }
 
@@ -55,6 +74,8 @@ package struct Preconditioning: Sendable, Equatable {
         case .epsilon: -sigma
         case .v: -sigma / (1 + sigma * sigma).squareRoot()
         case .flow: -sigma / (1 + sigma)
+        case .reverseFlow: sigma / (1 + sigma)
+        case .x0, .denoiser: 1
         }
     }
 
@@ -63,7 +84,9 @@ package struct Preconditioning: Sendable, Equatable {
         switch prediction {
         case .edm: 1 / (sigma * sigma + dataVariance).squareRoot()
         case .epsilon, .v: 1 / (1 + sigma * sigma).squareRoot()
-        case .flow: 1 / (1 + sigma)
+        case .flow, .reverseFlow: 1 / (1 + sigma)
+        case .x0: schedule.signal(sigma)
+        case .denoiser: 1
         }
     }
 
@@ -71,22 +94,24 @@ package struct Preconditioning: Sendable, Equatable {
     package func conditioning(_ sigma: Float) -> Float {
         switch prediction {
         case .edm: log(sigma) / 4
-        case .epsilon, .v, .flow: schedule.time(sigma)
+        case .denoiser: sigma
+        case .epsilon, .v, .flow, .reverseFlow, .x0: schedule.time(sigma)
         }
     }
 
-    /// Returns the factor for unit noise when sampling starts from noise alone. For `edm` it is s. For the others it is
+    /// Returns the factor for unit noise when sampling starts from noise alone. For `edm` and unscaled inputs it is s. For the others it is
     /// 1/c_in, so that the network sees the unit noise itself, as in their published samplers.
     package func start(_ sigma: Float) -> Float {
-        prediction == .edm ? sigma : 1 / input(sigma)
+        prediction == .edm || input(sigma) == 1 ? sigma : 1 / input(sigma)
     }
 
     /// Returns the weight of the denoised image's squared error in training. It is 1/c_out², which gives the plain
     /// squared error of the network's own output. For `edm` this is (s² + d²) / (s d)² (Karras et al. 2022, table 1).
+    /// Networks that return the image get that too, or they would hardly learn the low levels.
     package func lossWeight(_ sigma: Float) -> Float {
         switch prediction {
-        case .edm: return (sigma * sigma + dataVariance) / ((sigma * sigmaData) * (sigma * sigmaData))
-        case .epsilon, .v, .flow:
+        case .edm, .x0, .denoiser: return (sigma * sigma + dataVariance) / ((sigma * sigmaData) * (sigma * sigmaData))
+        case .epsilon, .v, .flow, .reverseFlow:
             let output = output(sigma)
             return 1 / (output * output)
         }

@@ -114,7 +114,7 @@ package struct HeunSampler: TeacherSampler {
         func denoised(_ x: Variable, _ sigma: Float) -> Variable {
             denoiser.guided(x, sigma: each(sigma), condition: condition, scale: guidance, bound)
         }
-        let sigmas = Set(denoiser.schedule.samplingSigmas(steps) + stops).sorted(by: >)
+        let sigmas = Set(denoiser.schedule.samplingSigmas(steps).map(denoiser.known) + stops).sorted(by: >)
         var x = denoiser.start(noise, sigma: each(sigmas[0]))
         for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
             guard isWanted() else { break }
@@ -163,7 +163,7 @@ package struct TrigFlowSampler: TeacherSampler {
         let path = AnglePath(denoiser: denoiser, weights: weights, condition: condition, guidance: guidance)
         let top = denoiser.schedule.samplingSigmas(steps)[0]
         let levels = (1..<steps).map { Float(path.deviation * tan(path.angle(top) * Double($0) / Double(steps))) }
-        let sigmas = Set([top] + levels + stops).sorted(by: >)
+        let sigmas = Set([top] + levels.map(denoiser.known) + stops).sorted(by: >)
         var y = path.start(noise)
         for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
             if stops.contains(sigma) { atStop(path.noisy(y, sigma).value) }
@@ -202,9 +202,15 @@ package struct MultistepSampler: TeacherSampler {
         atStop: (Tensor) -> Void
     ) -> Tensor {
         let path = AnglePath(denoiser: denoiser, weights: weights, condition: condition, guidance: guidance)
-        let top = denoiser.schedule.samplingSigmas(2)[0]
+        var top = denoiser.schedule.samplingSigmas(2)[0]
+        // An error in predicted noise enters the image times sigma, so the first step must not be long.
+        if denoiser.preconditioning.prediction == .epsilon {
+            top = denoiser.known(min(top, 3 * levels[levels.count - 1]))
+        }
         // A step that is much shorter than the next would spoil the difference of the slopes.
-        let own = levels.filter { level in level < top && stops.allSatisfy { abs(log(level / $0)) > 0.1 } }
+        let own = levels.map(denoiser.known).filter { level in
+            level < top && stops.allSatisfy { abs(log(level / $0)) > 0.1 }
+        }
         let sigmas = Set([top] + own + stops).sorted(by: >)
         var y = path.start(noise)
         var before: (slope: Variable, step: Double)?

@@ -22,6 +22,7 @@ package enum Kernel: String, Sendable, CaseIterable {
     case upsample, downsample, binomialUpsample, binomialDownsample
     case concatenate, slice, reorder, wrapColumns, foldColumns, gather
     case coordinateWaves, coordinateWavesBackward, rowSums, rowSumsBackward
+    case strided, stridedBackward
 
     // These update weights. Devices have programs of their own for them: see ``OptimizerStep``.
     case adamW = "AdamW"

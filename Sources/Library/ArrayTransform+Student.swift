@@ -40,7 +40,12 @@ extension ArrayTransform {
     }
 
     /// The conditions that somebody has typed: numbers, and for a class its word. Throws: if one is neither.
-    package func conditions(named texts: [String]) throws(DMDError) -> [Double] {
+    package func conditions(named rows: [[String]]) throws(DMDError) -> [[Double]] {
+        let limits = conditionLimits
+        return try rows.map { texts throws(DMDError) in try conditions(named: texts, limits) }
+    }
+
+    private func conditions(named texts: [String], _ conditionLimits: [ConditionLimits]) throws(DMDError) -> [Double] {
         guard texts.count == conditionCount else { throw wrongCount }
         var row: [Double] = []
         for (limits, typed) in zip(conditionLimits, texts) {
@@ -57,8 +62,9 @@ extension ArrayTransform {
     }
 
     /// Names the first condition that lies outside the range of the data; nil if there is none.
-    package func doubt(about conditions: [Double]) -> String? {
-        zip(conditionLimits, conditions).lazy.compactMap { $0.doubt(about: $1) }.first
+    package func doubt(aboutAny rows: [[Double]]) -> String? {
+        let limits = conditionLimits
+        return rows.lazy.flatMap { zip(limits, $0) }.compactMap { $0.doubt(about: $1) }.first
     }
 
     /// Decodes a network's finite numbers for some examples, which are numbered as their conditions.

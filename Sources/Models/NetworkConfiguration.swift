@@ -31,6 +31,23 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// Numbers that enter the network with each image, such as an energy and an angle; 0: none.
     package var numberCount: Int
 
+    /// The arrays that these numbers are; nil if the network reads them as one vector.
+    package var conditionArrays: [ConditionArray]?
+
+    /// True if a `grid` reads conditions that have the axes of an example place by place.
+    package var readsMaps: Bool {
+        get { hasMapInputs ?? false }
+        set { hasMapInputs = newValue ? true : nil }
+    }
+    private var hasMapInputs: Bool?
+
+    /// The parameters and modules of an ONNX file that are not trained.
+    package var frozen: [String] {
+        get { frozenNames ?? [] }
+        set { frozenNames = newValue.isEmpty ? nil : newValue }
+    }
+    private var frozenNames: [String]?
+
     /// Width of the text encoder that is trained with the network, a multiple of 32; 0: it reads no captions.
     package var textChannels: Int
 

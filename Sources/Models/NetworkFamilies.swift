@@ -28,8 +28,11 @@ extension NetworkConfiguration.NetworkType {
     /// The transformer of a published model, such as Stable Diffusion 3. It can be built once the folder is read.
     package static let transformer2D = Self(family: LatentTransformerFamily())
 
+    /// The user's own network. It can be built once its ONNX file is read.
+    package static let onnx = Self(family: ONNXFamily())
+
     private static let registered = Mutex([
-        adm, ddpmpp, ncsnpp, mlp, dit, grid, rings, stableDiffusion, unet2D, transformer2D,
+        adm, ddpmpp, ncsnpp, mlp, dit, grid, rings, stableDiffusion, unet2D, transformer2D, onnx,
     ])
 
     /// Makes a family known to configurations.
@@ -79,6 +82,17 @@ extension NetworkConfiguration {
         }
         if knowsAngles, backbone != .rings {
             return [NetworkFault("network.knowsAngles", "is for network.type rings; leave it out")]
+        }
+        if readsMaps, backbone != .grid {
+            return [NetworkFault("network.readsMaps", "is for network.type grid; leave it out")]
+        }
+        if backbone != .onnx {
+            let problem = "is for an ONNX file in teacher.weights"
+            if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }
+            if prediction == .denoiser { return [NetworkFault("network.prediction", "denoiser \(problem); use edm")] }
+            if noiseSchedule.timeForm != .index {
+                return [NetworkFault("network.noiseSchedule", "time \(problem); leave it out")]
+            }
         }
         return seesArraysAsImages ? arrayFaults : backbone.family.faults(in: self)
     }

@@ -78,7 +78,7 @@ package struct Recipe {
         }
         let (spectrum, weightCount) = (Spectrum(of: sample.examples), Denoiser(run.network).layout.parameterCount)
         apply { run in
-            if run.kind.valuesAreBounded, !run.teacher.isGiven {
+            if run.teacher.isONNX ? run.network.prediction != .edm : run.kind.valuesAreBounded && !run.teacher.isGiven {
                 run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
             }
             run.precision = Rules.precision(of: run.network, weightCount: weightCount)
@@ -100,7 +100,8 @@ package struct Recipe {
 
     /// The configuration as a file, with the notes as its comment. It has only the keys that are special.
     package var yaml: String {
-        let keys = run.specialKeys(beside: ["run.name", "run.defaults", "data.source", "distil.recipe"])
+        let stated = run.teacher.isONNX ? ["network.prediction", "network.noiseSchedule"] : []
+        let keys = run.specialKeys(beside: Set(["run.name", "run.defaults", "data.source", "distil.recipe"] + stated))
             .filter { !(run.kind is ArrayKind && Self.keysFromArrays.contains($0.name)) }
         return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys)
     }
@@ -142,7 +143,7 @@ package struct Recipe {
     }
 
     private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
-        try findShowers(path)
+        if try run.openGraph(continuesRun: false) == nil { try findShowers(path) }
         if run.data.values.names.isEmpty,
             let (names, others) = try ArrayFile.largestArrays(at: path, conditions: run.data.conditions)
         {
@@ -152,11 +153,18 @@ package struct Recipe {
                     + (others.isEmpty
                         ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions"))
         }
+        if run.teacher.isONNX {
+            try run.readNamedFiles(continuesRun: false)
+            return (run.network.exampleShape, try run.kind.open().count)
+        }
         // A network that reads any shape lets the files tell theirs.
         let hasRings = try run.data.transform == .quantiles && run.data.openCalorimeter()?.grid != nil
         run.network.backbone =
             hasRings && (!givenKeys.contains("network.type") || given.network.backbone == .rings) ? .rings : .grid
+        run.network.readsMaps = true
         try ArrayKind.readFiles(into: &run)
+        let isGrid = !givenKeys.contains("network.type") || given.network.backbone == .grid
+        run.network.readsMaps = run.network.hasMapConditions && isGrid && !run.data.transform.dividesEnergy
         let isRow = run.data.transform.dividesEnergy && run.network.backbone != .rings
         let shape = isRow ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
         let examples = try run.kind.open()
@@ -228,7 +236,7 @@ package struct Recipe {
                 "--minutes has no rules for such a teacher; start from the configuration \(model.pipeline.configurationName ?? "that dmd2 config lists for it")"
             )
         }
-        guard run.network.unet2D == nil else { return true }
+        guard run.network.unet2D == nil, !run.teacher.isONNX else { return true }
         let file = try SafetensorsFile(weights: ShippedWeights.path(of: run.teacher.weights))
         guard let description = try? NetworkDescription(file) else { return false }
         apply { ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "") }

@@ -143,7 +143,8 @@ package enum Rules {
 
     /// bfloat16 only pays for wide layers. A processor without it computes in float32 anyway.
     package static func precision(of network: NetworkConfiguration, weightCount: Int) -> PrecisionConfiguration {
-        PrecisionConfiguration(all: network.backbone != .mlp && weightCount >= 5_000_000 ? .bfloat16 : .float32)
+        PrecisionConfiguration(
+            all: ![.mlp, .onnx].contains(network.backbone) && weightCount >= 5_000_000 ? .bfloat16 : .float32)
     }
 
     // MARK: - Training
@@ -187,6 +188,9 @@ package enum Rules {
         run.distil.studentSigmas = (0..<calls).map {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
         }
+        guard run.network.backbone == .onnx else { return }
+        let steps = run.distil.studentSigmas.map { Double("\(schedule.nearest(Float($0)))") ?? $0 }
+        run.distil.studentSigmas = Set(steps).sorted(by: >)
     }
 
     /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones. A student of several

@@ -4,12 +4,13 @@ import DMDKernels
 package final class GradientSlot {
     /// The tape that records what is done with the tensor.
     package let tape: Tape
+    let shape: Shape
     private var sum: Tensor?
     /// True for a weight. Its gradient is added to a buffer of the caller.
     private let isExternal: Bool
 
-    init(_ tape: Tape, external: Tensor? = nil) {
-        self.tape = tape
+    init(_ tape: Tape, _ shape: Shape, external: Tensor? = nil) {
+        (self.tape, self.shape) = (tape, shape)
         sum = external
         isExternal = external != nil
     }
@@ -29,12 +30,12 @@ package final class GradientSlot {
         }
     }
 
-    /// The caller's buffer of a weight's gradient, for kernels that add to it themselves.
-    ///
-    /// Traps: if the slot is not a weight's.
+    /// The gradient so far, in float32, for kernels that add to it themselves.
     var accumulator: UnsafeMutablePointer<Float> {
-        guard isExternal, let sum else { preconditionFailure("GradientSlot.accumulator: not the gradient of a weight") }
-        return sum.pointer
+        var own = take() ?? Tensor(repeating: 0, shape)
+        if !isExternal { own.makeUnique() }
+        sum = own
+        return own.pointer
     }
 
     /// Removes and returns the gradient so far, or nil. The caller adds its own gradient to it.
@@ -85,18 +86,18 @@ package final class Tape {
     }
 
     /// An input whose gradient is wanted.
-    package func input(_ value: Tensor) -> Variable { Variable(value, slot: GradientSlot(self)) }
+    package func input(_ value: Tensor) -> Variable { Variable(value, slot: GradientSlot(self, value.shape)) }
 
     /// A weight whose gradient is added to `gradient`.
     package func weight(_ value: Tensor, gradient: Tensor) -> Variable {
-        Variable(value, slot: GradientSlot(self, external: gradient))
+        Variable(value, slot: GradientSlot(self, value.shape, external: gradient))
     }
 
     /// Records a result of tracked inputs.
     ///
     /// `backward` receives the result's gradient and adds to the inputs' slots.
     func record(_ value: Tensor, _ backward: @escaping (Tensor) -> Void) -> Variable {
-        let slot = GradientSlot(self)
+        let slot = GradientSlot(self, value.shape)
         // A result that nothing used has no gradient, and nothing flows on from it.
         steps.append {
             if let gradient = slot.take() { backward(gradient) }
@@ -106,7 +107,7 @@ package final class Tape {
 
     /// Records several results of one step. `backward` receives their gradients, nil where nothing used a result.
     func record(_ values: [Tensor], _ backward: @escaping ([Tensor?]) -> Void) -> [Variable] {
-        let slots = values.map { _ in GradientSlot(self) }
+        let slots = values.map { GradientSlot(self, $0.shape) }
         steps.append {
             let gradients = slots.map { $0.take() }
             if gradients.contains(where: { $0 != nil }) { backward(gradients) }

@@ -110,18 +110,18 @@ package struct Tensor: Sendable {
     }
 }
 
-/// The extents of a tensor, at most four, first index slowest. Images are `[N, H, W, C]`, features `[N, K]`.
+/// The extents of a tensor, at most eight, first index slowest. Images are `[N, H, W, C]`, features `[N, K]`.
 package struct Shape: Hashable, Sendable, CustomStringConvertible {
-    private let extents: SIMD4<Int>
+    private let extents: SIMD8<Int>
     package let rank: Int
 
-    /// Traps: with more than four extents, or a negative one.
+    /// Traps: with more than eight extents, or a negative one.
     package init(_ extents: Int...) { self.init(extents) }
 
-    /// Traps: with more than four extents, or a negative one.
+    /// Traps: with more than eight extents, or a negative one.
     package init(_ list: [Int]) {
-        precondition(list.count <= 4, "Shape: rank \(list.count) is above 4")
-        var extents = SIMD4<Int>(repeating: 1)
+        precondition(list.count <= 8, "Shape: rank \(list.count) is above 8")
+        var extents = SIMD8<Int>(repeating: 1)
         for (axis, extent) in list.enumerated() {
             precondition(extent >= 0, "Shape: extent \(extent) of axis \(axis) is negative")
             extents[axis] = extent
@@ -136,10 +136,10 @@ package struct Shape: Hashable, Sendable, CustomStringConvertible {
         return extents[axis]
     }
 
-    package var count: Int { extents[0] * extents[1] * extents[2] * extents[3] }
+    package var count: Int { extents[0] * countPerSample }
 
     /// The elements of one sample: all but the first axis.
-    package var countPerSample: Int { extents[1] * extents[2] * extents[3] }
+    package var countPerSample: Int { (1..<8).reduce(1) { $0 * extents[$1] } }
 
     /// The extent of the last axis.
     package var channels: Int { self[rank - 1] }

@@ -85,7 +85,7 @@ package func joinTokens(_ a: Variable, _ b: Variable) -> Variable {
 
 /// Chosen elements of each sample, in any order and any number of times.
 package struct Selection: Sendable {
-    private let forward: Gather, backward: Gather
+    private var forward: Gather, backward: Gather
 
     /// Element i of the result is element `places[i]` of a sample with `count` elements. Nil makes a 0. An element is
     /// `width` neighbouring numbers, such as the channels of a pixel.
@@ -94,6 +94,13 @@ package struct Selection: Sendable {
         var readers = [[Int]](repeating: [], count: count)
         for case (let reader, let place?) in places.enumerated() { readers[place].append(reader) }
         backward = Gather(readers, of: places.count, width: width)
+    }
+
+    /// Adds element i of a sample to element `places[i]` of the result.
+    package var transposed: Selection {
+        var other = self
+        (other.forward, other.backward) = (backward, forward)
+        return other
     }
 
     /// Shapes: x `[N, ...]`, result `[N, places · width]`, of one type.

@@ -134,6 +134,7 @@ struct WorkerCommand: ParsableCommand {
             try configuration.checkMemory(
                 ranksHere: ranksHere ?? communicator.size,
                 dataBytes: configuration.loadedDataBytes(of: try configuration.kind.open()))
+            try configuration.checkConvention(fresh: fresh).forEach(Self.say)
             let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh)
             lengths.notices.forEach(Self.say)
             if let steps = lengths.outgrownTeacherSteps, let notice = try folder.makeRoom(forTeacherAfter: steps) {

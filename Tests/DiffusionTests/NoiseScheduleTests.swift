@@ -51,6 +51,23 @@ import Testing
         }
     }
 
+    @Test("Schedules of other lengths have diffusers' steps, and tell the time in each form")
+    func otherSchedules() throws {
+        // √((1 - ā) / ā) at step 30 of DDPMScheduler(100), with linear and with squaredcos_cap_v2 betas.
+        for (name, sigma) in [("ddpm steps=100", Float(0.318760)), ("cosine steps=100", 0.540351)] {
+            let times = [
+                "index": 30, "fraction": 0.3, "remaining": 0.7, "sigma": sigma, "logSNR": -2 * log(sigma),
+                "deviation": sigma / hypot(1, sigma),
+            ]
+            for (form, time) in times {
+                let schedule = try #require(NoiseSchedule(rawValue: "\(name) time=\(form)"))
+                #expect(abs(schedule.time(schedule.nearest(1.005 * sigma)) / time - 1) < 1e-4)
+                #expect(NoiseSchedule(rawValue: schedule.rawValue) == schedule)
+            }
+        }
+        #expect(NoiseSchedule(rawValue: "betas 0.2 0.375")?.sigmas([0, 499, 501, 999]) == [0.5, 0.5, 1, 1])
+    }
+
     @Test("A sampler's levels go down from the schedule's top", arguments: NoiseSchedule.allCases)
     func sampling(schedule: NoiseSchedule) {
         let sigmas = schedule.samplingSigmas(18)
@@ -74,7 +91,8 @@ import Testing
     @Test(
         "A schedule with unknown parameters, or without 1000 ascending levels, is refused",
         arguments: [
-            "", "cosine", "flow 3", "flow shift", "flow shift=", "flow shift=nan", "flow shift=0", "flow shift=-1",
+            "", "sigmoid", "cosine steps=1", "ddpm steps=2.5", "ddpm time=late", "betas 0.1", "betas 0.1 -0.1",
+            "ddpm 0.1", "flow 3", "flow shift", "flow shift=", "flow shift=nan", "flow shift=0", "flow shift=-1",
             "flow shift=3 shift=4", "flow  shift=3", "flow offset=2", "karras shift=3", "karras sigmaMin=90",
             "karras rho=0", "ddpm betaEnd=2", "stableDiffusion betaStart=0",
         ])

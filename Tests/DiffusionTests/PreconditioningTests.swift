@@ -24,9 +24,9 @@ private final class ScriptedBackbone: ClosedForm {
     /// alpha and sigma of the process that a prediction is defined on, at s = sigma / alpha; of `edm` alpha is 1.
     private func process(_ prediction: Prediction, _ s: Double) -> (alpha: Double, sigma: Double) {
         switch prediction {
-        case .edm: (1, s)
-        case .epsilon, .v: (1 / (1 + s * s).squareRoot(), s / (1 + s * s).squareRoot())
-        case .flow: (1 / (1 + s), s / (1 + s))
+        case .edm, .denoiser: (1, s)
+        case .epsilon, .v, .x0: (1 / (1 + s * s).squareRoot(), s / (1 + s * s).squareRoot())
+        case .flow, .reverseFlow: (1 / (1 + s), s / (1 + s))
         }
     }
 
@@ -40,6 +40,8 @@ private final class ScriptedBackbone: ClosedForm {
         case .epsilon: return noise
         case .v: return alpha * noise - sigma * clean
         case .flow: return noise - clean
+        case .reverseFlow: return clean - noise
+        case .x0, .denoiser: return clean
         }
     }
 
@@ -59,7 +61,8 @@ private final class ScriptedBackbone: ClosedForm {
                 Variable(Tensor(noisy, Shape(1, 2, 2, 1))), sigma: [sigma], condition: Condition(labels: [nil]),
                 .frozen(NetworkWeights(backbone.layout))
             ).value.elements
-            let (alpha, sigmaOfProcess) = process(prediction, s)
+            let (alpha, sigmaOfProcess) = process(
+                prediction != .x0 ? prediction : schedule == .karras ? .edm : schedule == .flow ? .flow : .v, s)
             let (image, conditioning) = backbone.reading.withLock { $0 }
             for (place, (x0, eps)) in zip(Self.clean, Self.noise).enumerated() {
                 // The noisy image is rounded to 6e-8 of its size, up to 2.2 s, which epsilon's c_skip of 1 passes on.
@@ -68,18 +71,20 @@ private final class ScriptedBackbone: ClosedForm {
                 let seen =
                     prediction == .edm
                     ? (x0 + s * eps) / (s * s + 0.25).squareRoot() : alpha * x0 + sigmaOfProcess * eps
-                #expect(abs(Double(image[place]) - seen) < 1e-6, "level \(index)")
+                #expect(abs(Double(image[place]) - seen) < 1e-6 * max(1, sigmaOfProcess), "level \(index)")
                 // Back: the answer that belongs to this clean image.
                 let back =
                     (x0 - Double(preconditioning.skip(sigma)) * (x0 + s * eps)) / Double(preconditioning.output(sigma))
                 #expect(abs(back - answer[place]) < 1e-6 * max(1, s + 1 / s), "level \(index)")
             }
             let time = prediction == .edm ? Float(log(s) / 4) : Float(index) + (schedule == .flow ? 0.5 : 0)
-            #expect(abs(conditioning[0] - time) < 1e-3, "level \(index)")
+            #expect(abs(conditioning[0] - (prediction == .denoiser ? sigma : time)) < 1e-3, "level \(index)")
         }
     }
 
-    @Test("The loss weight turns the image's error into that of the network's output", arguments: Prediction.allCases)
+    @Test(
+        "The loss weight turns the image's error into that of the network's output",
+        arguments: [Prediction.edm, .epsilon, .v, .flow, .reverseFlow])
     func lossWeight(prediction: Prediction) {
         let preconditioning = Preconditioning(prediction: prediction, schedule: .flow, sigmaData: 0.5)
         for sigma: Float in [0.01, 1, 14] {

@@ -9,7 +9,7 @@ func kernelCases(_ type: ElementType) -> [KernelCase] {
     elementwiseCases(type) + resamplingCases(type) + normalizationCases(type) + attentionCases(type)
         // oneDNN makes no convolution of bfloat16 for a processor without instructions for it.
         + (type == .float32 || Processor.hasBFloat16 ? convolutionCases(type) : [])
-        + (type == .float32 ? floatCases() + optimizerCases() : [])
+        + (type == .float32 ? floatCases() + stridedCases() + optimizerCases() : [])
 }
 
 /// Arrays of random numbers, others at each call. Both types can hold the numbers.
@@ -90,6 +90,32 @@ private func floatCases() -> [KernelCase] {
                 rows: 6, inner: 8, columns: 10, transposedA: transposedA, transposedB: transposedB, alpha: 0.7,
                 beta: beta
             ) { new($0, $1) }
+        }
+}
+
+private func stridedCases() -> [KernelCase] {
+    var new = RandomArrays()
+    let sizes = [2, 3, 18]
+    let positive = Activations(numbers(300, seed: 9).map { abs($0) + 0.5 }, as: .float32).pointer.floats
+    let gaps = Strides([2, 7, 20], order: [2, 0, 1]).sliced(axis: 1, from: 1, count: 3, step: 2).sliced(
+        axis: 2, from: 1, count: 18)
+    let repeating = [[3, 1], [2, 1, 18]].compactMap { Strides($0).broadcast(to: sizes) }
+    let (a, b, dy) = (
+        StridedArray(positive, gaps), StridedArray(new(3).floats, repeating[0]),
+        StridedArray(new(108).floats, Strides(sizes))
+    )
+    return ElementFunction.allCases.flatMap { function in
+        [writing(108) { StridedArray($0.floats, Strides(sizes)).update(.replace, with: function, a, b) }]
+            + [0, 1].map { operand in
+                writing(300) {
+                    StridedArray($0.floats, gaps).update(.add, withSlopeOf: function, by: operand, a, b, gradient: dy)
+                }
+            }
+    }
+        + repeating.flatMap { target in
+            [StridedArray.Update.add, .maximum].map { update in
+                writing(36) { StridedArray($0.floats, target).update(update, with: .multiply, a, dy) }
+            }
         }
 }
 

@@ -156,13 +156,14 @@ import Testing
         let others: [(String, ArrayTransform.Kind, Int)] = [
             ("free", .linear, 0), ("dit", .linear, 2), ("dit_free", .linear, 0), ("dit_quantiles", .quantiles, 1),
         ]
-        let students = try (ArrayTransform.Kind.allCases.map { ($0.rawValue, $0, 1) } + others).map {
-            name, kind, conditionCount in
-            let parts = try Self.student(
-                kind, sigmas: kind == .log ? [2.5] : [2.5, 0.5], conditionCount: conditionCount,
-                isTransformer: name.hasPrefix("dit"))
-            return (name: name, conditionCount, student: try Student(parts.description, parts.weights))
-        }
+        let students = try
+            (ArrayTransform.Kind.allCases.filter { $0 != .unchanged }.map { ($0.rawValue, $0, 1) } + others).map {
+                name, kind, conditionCount in
+                let parts = try Self.student(
+                    kind, sigmas: kind == .log ? [2.5] : [2.5, 0.5], conditionCount: conditionCount,
+                    isTransformer: name.hasPrefix("dit"))
+                return (name: name, conditionCount, student: try Student(parts.description, parts.weights))
+            }
         for (name, _, student) in students { try student.writeC(to: "\(folder.path)/\(name).c") }
         let library = try Self.library(of: students.map(\.name), in: folder)
         defer { dlclose(library) }

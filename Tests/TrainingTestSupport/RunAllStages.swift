@@ -10,11 +10,12 @@ package func runAllStages(
     _ configuration: RunConfiguration, ranks: Int = 1, upTo last: RunStage? = nil
 ) throws -> [String] {
     try InProcessCommunicator.run(rankCount: ranks) { communicator in
-        let control: any ControlLink =
+        let lead =
             communicator.rank == 0
-            ? try InProcessControl(
-                owning: OwnedRunFolder(configuration: configuration, fresh: false), rankCount: ranks)
-            : UnheardRank(launchNumber: 1)
+            ? try InProcessControl(owning: OwnedRunFolder(configuration: configuration, fresh: false), rankCount: ranks)
+            : nil
+        let launchNumber = try communicator.broadcast(value: lead?.launchNumber ?? 0)
+        let control: any ControlLink = lead ?? UnheardRank(launchNumber: launchNumber)
         var lines: [String] = []
         let worker = Worker(
             configuration, communicator: communicator, control: control, printsWeightsHash: true,

@@ -66,7 +66,9 @@ private struct FileRun {
     /// Writes samples, and reads them as the run reads its data.
     func samples(_ name: String, count: Int = 300, conditions: [String]? = nil) throws -> ArrayData {
         let sampler = try RunSampler(export(), configuration: configuration)
-        try SampledArrays(sampler, configuration: configuration, count: count, conditions: conditions, seed: 1).write(
+        try SampledArrays(
+            sampler, configuration: configuration, count: count, conditions: conditions.map { [$0] }, seed: 1
+        ).write(
             to: path(name))
         return try ArrayData(
             path: path(name), values: configuration.data.values.names, conditions: configuration.data.conditions)

@@ -36,7 +36,9 @@ package struct CriticNetwork: Sendable {
             ? [network.headFeature].compactMap(\.self).map {
                 DiscriminatorHead(&layout, "head", of: $0, groups: headGroups)
             } : features.map { DiscriminatorHead(&layout, "head.\($0.name)", of: $0, groups: headGroups) }
-        callVectors = calls > 1 ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
+        callVectors =
+            calls > 1 && network.embeddingChannels > 0
+            ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
         partHead = observables?.parts.map { PartHead(&layout, $0) }
         observableHead = partHead == nil ? observables.map { ObservableHead(&layout, width: $0.width) } : nil
         self.layout = layout

@@ -5,6 +5,13 @@ import Glibc
 package protocol ExampleObservables: Sendable {
     /// The observables of an example in the networks' numbers. All examples have equally many. `numbers` are those of its condition.
     func observe(_ example: [Float], numbers: [Float]) -> Observation
+
+    /// True if they stand for the condition too. By default they do not.
+    var describeCondition: Bool { get }
+}
+
+extension ExampleObservables {
+    package var describeCondition: Bool { false }
 }
 
 /// Numbers that follow from an example, and the way back for a gradient.
@@ -71,7 +78,7 @@ package struct RealObservables: Sendable {
         var numbers: [Float] = []
         for n in 0..<condition.count {
             for column in 0..<count { numbers.append(2 * asinh(half(values[n * count + column], column))) }
-            if parts == nil { numbers += condition.numbers[n] }
+            if parts == nil, !observables.describeCondition { numbers += condition.numbers[n] }
             for label in 0..<classes { numbers.append(label == condition.labels[n] ? 2 : 0) }
         }
         return Tensor(numbers, Shape(condition.count, numbers.count / condition.count))

@@ -43,6 +43,7 @@ extension ArrayTransform {
     func decoded(
         _ row: StudentGraph.Value, _ conditions: StudentGraph.Value, sigmaData: Float, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
+        if case .unchanged = scaling { return row }
         if case .columns(let curves) = scaling {
             return curves.decoded(whitening?.restored(row, &graph) ?? row, sigmaData: sigmaData, &graph)
         }
@@ -84,7 +85,7 @@ extension ArrayTransform {
         }
         switch scaling {
         case .columns: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear: return cut(numbers, &graph)
+        case .linear, .unchanged: return cut(numbers, &graph)
         case .logarithm(let floor):
             return cut(graph(.multiply, exponentialMinus1(numbers, &graph), graph.constant(floor)), &graph)
         case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy(&graph), &graph)

@@ -147,6 +147,23 @@ extension ArrayTransform {
         )
     }
 
+    /// That of ``Kind/unchanged``. `ranges` are those of the numbers of all conditions, which the network reads as `arrays`.
+    package init(
+        unchanged sample: [Row], sizes: [Int], fields: Fields, ranges: [ClosedRange<Double>], arrays: [ConditionArray]
+    ) {
+        (self.sizes, conditionWidths, self.fields) = (sizes, fields.conditions.map(\.width), fields)
+        (scaling, values) = (.unchanged(ValueLevels(sample.flatMap(\.values))), Spread(width: sizes.reduce(1, *)))
+        (cellPlaces, threshold, negligible, energyDependence) = (nil, nil, nil, nil)
+        conditionColumns = zip(arrays, arrays.map(\.width).consecutiveRanges).flatMap { array, places in
+            // The places of a map hold one quantity.
+            let all = (ranges[places].map(\.lowerBound).min() ?? 0)...(ranges[places].map(\.upperBound).max() ?? 0)
+            return ranges[places].map {
+                ConditionColumn(range: array.sizes.count > 1 ? all : $0, classCount: array.classCount)
+            }
+        }
+        (areLogarithms, conditions) = (ranges.map { _ in false }, Spread(width: ranges.count))
+    }
+
     /// For the export of a network of pictures: it leaves the pixels as they are, and its condition is the class, if there are any.
     package init(picturesOf network: NetworkConfiguration) {
         let (side, classes) = (network.resolution, network.labelCount)
@@ -185,7 +202,10 @@ extension ArrayTransform {
         for (number, row) in zip(first..., rows) {
             if dividesEnergy { try Self.checkShower(row, number: number) }
             if let place = limits.indices.first(where: { !limits[$0].isUsable(row.conditions[$0]) }) {
-                throw ArrayFault(.otherSign, example: number, place: .condition(place))
+                let problem = limits[place].classCount.map {
+                    ArrayTransformError.noClass(row.conditions[place], count: $0)
+                }
+                throw ArrayFault(problem ?? .otherSign, example: number, place: .condition(place))
             }
             let numbers = unwhitened(row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
             guard numbers.allSatisfy(\.isFinite) else { throw ArrayFault(.beyondFloat32, example: number) }
@@ -253,6 +273,7 @@ package struct ArrayFault: Error, Equatable {
 package enum ArrayTransformError: Error, Sendable, Equatable, CustomStringConvertible {
     case negative, nonePositive, noEnergy, otherSign, beyondFloat32
     case lost(value: Double, back: Double)
+    case noClass(Double, count: Int)
     case movedEnergy(share: Double)
     case otherDetector(cells: Int, values: Int)
     case otherAxes([Int], grid: [Int]?)
@@ -265,6 +286,8 @@ package enum ArrayTransformError: Error, Sendable, Equatable, CustomStringConver
         case .nonePositive: "it has no value above 0; use data.transform auto"
         case .otherSign:
             "it has a sign that the transform has not seen in this condition; correct it, or leave the example out"
+        case .noClass(let number, let count):
+            "it is \(NumberText.round(number)), but the network has the classes 0 to \(count - 1); number them as in its training"
         case .noEnergy:
             "a calorimeter needs an energy above 0 for each example, as the first of data.conditions; correct it, or "
                 + "leave the example out"

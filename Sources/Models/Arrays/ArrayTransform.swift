@@ -17,6 +17,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         case shares(parts: [Int])
         /// The same numbers by their ranks, which are standard normal already.
         case quantiles(ShowerQuantiles)
+        /// Values and conditions stay as they are, for a network that somebody else has trained.
+        case unchanged(ValueLevels)
         /// x, and ln(1 + x / floor), with one threshold for all numbers. Only stored runs and students have these.
         case linear, logarithm(floor: Float)
     }
@@ -24,6 +26,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// How a configuration names the scaling.
     package enum Kind: String, Sendable, CaseIterable {
         case auto, linear, log, shares, sharesByEnergy, quantiles
+        case unchanged = "none"
 
         /// True if the networks learn how a detector's parts share the energy of a particle.
         package var dividesEnergy: Bool { [.shares, .sharesByEnergy, .quantiles].contains(self) }
@@ -125,7 +128,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// True if the first condition is the energy that the values share.
     package var dividesEnergy: Bool {
         switch scaling {
-        case .columns, .linear, .logarithm: false
+        case .columns, .unchanged, .linear, .logarithm: false
         case .shares, .quantiles: true
         }
     }
@@ -170,7 +173,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         let numberCount = encodedCount
         var valueCount = width
         switch scaling {
-        case .linear, .logarithm: break
+        case .unchanged, .linear, .logarithm: break
         case .columns(let curves):
             guard curves.fits(width: width), whitening?.fits(width: width) ?? true else { return false }
         case .shares(let parts):
@@ -225,6 +228,7 @@ extension ArrayTransform {
     /// The same before the ``whitening``.
     func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
         let example = inDetectorOrder(example)
+        if case .unchanged = scaling { return example.map { Float($0) } }
         if case .columns(let curves) = scaling { return curves.encoded(example, number: number, sigmaData: sigmaData) }
         let energy = Float(conditions.first ?? 1)
         let numbers = Self.scaled(
@@ -259,7 +263,7 @@ extension ArrayTransform {
     static func scaled(_ example: [Float], _ scaling: Scaling, energy: Float, hasRoots: Bool) -> [Float] {
         switch scaling {
         case .columns: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear: return example
+        case .linear, .unchanged: return example
         case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
         case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
         case .shares(let parts):
@@ -296,6 +300,7 @@ extension ArrayTransform {
 
     /// The way from a network's numbers to values that can be compared between places; nil if they are such already.
     package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
+        if case .unchanged(let levels) = scaling { return levels.observe }
         guard case .columns(let curves) = scaling else { return nil }
         let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
         return { row in
@@ -309,6 +314,7 @@ extension ArrayTransform {
     }
 
     func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        if case .unchanged = scaling { return row.map(Double.init) }
         let cells =
             if case .columns(let curves) = scaling {
                 curves.decoded(row, sigmaData: sigmaData)
@@ -327,7 +333,7 @@ extension ArrayTransform {
         func cut(_ value: Float) -> Float { threshold.map { value < $0 ? 0 : value } ?? value }
         switch scaling {
         case .columns: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear: return numbers.map(cut)
+        case .linear, .unchanged: return numbers.map(cut)
         case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
         case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy)
         case .shares(let parts):

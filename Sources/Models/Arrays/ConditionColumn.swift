@@ -15,9 +15,16 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
     let least: Double, most: Double
     private(set) var form = Form.plain
     private(set) var needsFloat64 = false
+    private(set) var classCount: Int?
 
     /// A condition that float32 holds as it is.
     package init(range: ClosedRange<Double>) { (least, most) = (range.lowerBound, range.upperBound) }
+
+    /// With a `classCount`, it is the number of a row in a table of the network.
+    init(range: ClosedRange<Double>, classCount: Int?) {
+        self.init(range: range)
+        self.classCount = classCount
+    }
 
     /// `sample` has some of the values, and `range` is that of all.
     init(of field: Field, range: ClosedRange<Double>, sample: [Double]) {
@@ -98,6 +105,7 @@ package struct ConditionLimits: Sendable {
     package let name: String
     /// Its classes; nil for a number.
     package let words: [String]?
+    let classCount: Int?
     /// The range of the data; nil in the files of versions that did not store it.
     package let range: ClosedRange<Double>?
     /// Other numbers are refused: they have a sign that the data do not have, or no logarithm.
@@ -111,9 +119,9 @@ package struct ConditionLimits: Sendable {
         let (least, most) = (column?.least ?? -largest, column?.most ?? largest)
         let smallest = column?.needsFloat64 == true ? .leastNormalMagnitude : Double(Float.leastNormalMagnitude)
         let low = needsPositive || column?.form == .logarithm ? smallest : least >= 0 && most > 0 ? 0 : -largest
-        (self.name, self.words) = (name, words)
+        (self.name, self.words, classCount) = (name, words, column?.classCount ?? words?.count)
         range = column.map { $0.least...$0.most }
-        usable = words.map { 0...Double($0.count - 1) } ?? low...max(low, most <= 0 && least < 0 ? 0 : largest)
+        usable = classCount.map { 0...max(0, Double($0) - 1) } ?? low...max(low, most <= 0 && least < 0 ? 0 : largest)
         /// The data only come near the ends of what was simulated. A caller's float32 is rounded.
         func margin(_ end: Double) -> Double {
             max(0.05 * min(most - least, abs(end)), column?.needsFloat64 == true ? 0 : 1e-6 * abs(end))
@@ -121,7 +129,7 @@ package struct ConditionLimits: Sendable {
         known = column == nil ? usable : least - margin(least)...most + margin(most)
     }
 
-    func isUsable(_ value: Double) -> Bool { usable.contains(value) && (words == nil || value == value.rounded()) }
+    func isUsable(_ value: Double) -> Bool { usable.contains(value) && (classCount == nil || value == value.rounded()) }
 
     /// What the data have: `energy from 1000 to 99980`, or `particle: 0 = e-, 1 = gamma`.
     package var text: String {
@@ -133,7 +141,7 @@ package struct ConditionLimits: Sendable {
     package func refusal(of value: Double) -> String? {
         guard !isUsable(value) else { return nil }
         let number = NumberText.round(value)
-        if words != nil { return "\(number) is not a class of \(text)" }
+        if classCount != nil { return "\(number) is not a class of \(text)" }
         let wanted =
             !value.isFinite ? "finite" : usable.lowerBound > 0 ? "above 0" : value < 0 ? "at least 0" : "at most 0"
         return "\(name.onOneLine) must be \(wanted), as in the data, not \(number)"

@@ -24,6 +24,7 @@ struct GridNetwork: Backbone {
     private let patches: Selection, values: Selection
     private let map: EmbeddingMap
     private let captions: CaptionEncoder?
+    private let maps: MapConditions?
     private let input: LinearLayer
     private let positions: Int
     private let levels: [Level]
@@ -113,7 +114,10 @@ struct GridNetwork: Backbone {
         values = Selection(grid.writtenPlaces, of: grid.tokenCount * grid.writtenCount)
 
         // The weights are added in the order in which a pass reads them.
-        map = EmbeddingMap(&layout, configuration)
+        maps = MapConditions(&layout, configuration, grid, outputs: levels[0].channels)
+        var embedded = configuration
+        embedded.numberCount = maps?.otherPlaces.count ?? configuration.numberCount
+        map = EmbeddingMap(&layout, embedded)
         let (embedding, first) = (map.channels, levels[0].channels)
         captions =
             configuration.textChannels == 0
@@ -153,15 +157,18 @@ struct GridNetwork: Backbone {
     }
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
-        let sum = map(slowWaves(noiseLevels.map { $0 * timeScale }, channels: waveCount), condition, weights)
-        return Embedding(silu(captions.map { add(sum, $0(condition.captions, weights).summary) } ?? sum))
+        let others = maps?.others(of: condition) ?? condition
+        let sum = map(slowWaves(noiseLevels.map { $0 * timeScale }, channels: waveCount), others, weights)
+        return Embedding(
+            silu(captions.map { add(sum, $0(condition.captions, weights).summary) } ?? sum),
+            text: maps?(condition, weights))
     }
 
     func callAsFunction(
         _ x: Variable, _ embedding: Embedding, features wanted: [Feature], wantsOutput: Bool, _ weights: BoundWeights
     ) -> [Variable] {
-        let places = scale(weights[positions], by: Self.positionScale)
-        let start = levels[0].image(convert(eachSample(places, count: x.shape[0]), to: weights.precision))
+        let places = eachSample(scale(weights[positions], by: Self.positionScale), count: x.shape[0])
+        let start = levels[0].image(convert(embedding.text.map { add(places, $0) } ?? places, to: weights.precision))
         var stream = input(levels[0].image(patches(x)), weights, adding: start)
         var states: [Variable] = []
         for (index, level) in levels.enumerated() {
@@ -208,6 +215,10 @@ struct GridFamily: NetworkFamily {
         var faults = configuration.textWidthFaults
         if !configuration.attentionResolutions.isEmpty {
             faults.append(NetworkFault("network.attentionResolutions", "a grid has no attention; write []"))
+        }
+        if configuration.readsMaps, !configuration.hasMapConditions {
+            faults.append(
+                NetworkFault("network.readsMaps", "none of data.conditions has the axes of an example; leave it out"))
         }
         let patchFaults = configuration.patchFaults(mostTokens: Self.mostCells)
         if patchFaults.isEmpty, PatchGrid(configuration).leadingCount > 0 {

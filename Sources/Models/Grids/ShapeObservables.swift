@@ -12,6 +12,9 @@ package struct ShapeObservables: ExampleObservables {
     /// The places of each channel's numbers.
     private let channels: [[Int]]
     private let decoding: Decoding?
+    private let summary: ConditionSummary?
+
+    package var describeCondition: Bool { summary != nil }
 
     private static let mostChannels = 8
 
@@ -20,7 +23,9 @@ package struct ShapeObservables: ExampleObservables {
     package init(_ network: NetworkConfiguration, decoding: Decoding? = nil, sample: [[Float]] = []) {
         let shape = network.exampleShape
         let first = network.resolution * network.resolution * network.imageChannels - shape.count
-        (sizes, self.decoding) = (shape.gridSizes, decoding)
+        (sizes, self.decoding, summary) = (
+            shape.gridSizes, decoding, network.conditionArrays.map(ConditionSummary.init)
+        )
         channels = shape.channelPlaces.prefix(Self.mostChannels).map { $0.map { first + $0 } }
         let decoded = sample.map { decoding?($0).values ?? $0 }
         functions = (sizes.isEmpty ? [] : channels).map { places in
@@ -29,6 +34,12 @@ package struct ShapeObservables: ExampleObservables {
     }
 
     package func observe(_ example: [Float], numbers: [Float] = []) -> Observation {
+        let own = observe(alone: example)
+        guard let summary else { return own }
+        return Observation(own.values + summary(numbers)) { own.gradient(Array($0[..<own.values.count])) }
+    }
+
+    private func observe(alone example: [Float]) -> Observation {
         guard !functions.isEmpty else { return Observation(example) { $0 } }
         let decoded = decoding?(example) ?? Observation(example) { $0 }
         var record = StructureFunctions.Record()

@@ -46,6 +46,14 @@ struct StructureFunctions: Sendable {
     private let floor: Float
     private static let quantiles: [Double] = [0, 0.03, 0.15, 0.5, 0.85, 0.97, 1]
 
+    /// The block of each place of a grid.
+    static func blocks(of sizes: [Int]) -> [Int] {
+        let cuts = sizes.map { min($0, [16, 4, 2][min(sizes.count, 3) - 1]) }
+        return zip(sizes, cuts).reduce([0]) { blocks, axis in
+            blocks.flatMap { block in (0..<axis.0).map { block * axis.1 + $0 * axis.1 / axis.0 } }
+        }
+    }
+
     /// `sample` has some real fields. If their values lie on a grid, smaller differences than its step do not matter: a network never
     /// hits two equal values, and a discriminator would look at nothing else.
     init(sizes: [Int], sample: [[Float]]) {
@@ -53,12 +61,9 @@ struct StructureFunctions: Sendable {
             .sorted()
         let step = steps.isEmpty ? 0 : steps[steps.count / 2]
         floor = min(0.1, max(3e-6, step * step))
-        let cuts = sizes.map { min($0, [16, 4, 2][min(sizes.count, 3) - 1]) }
-        let blocks = zip(sizes, cuts).reduce([0]) { blocks, axis in
-            blocks.flatMap { block in (0..<axis.0).map { block * axis.1 + $0 * axis.1 / axis.0 } }
-        }
+        let blocks = Self.blocks(of: sizes)
         (self.sizes, self.blocks) = (sizes, blocks)
-        blockSizes = blocks.reduce(into: [Float](repeating: 0, count: cuts.reduce(1, *))) { $0[$1] += 1 }
+        blockSizes = blocks.reduce(into: [Float](repeating: 0, count: 1 + (blocks.last ?? 0))) { $0[$1] += 1 }
     }
 
     /// Adds the statistics of a field to the record. Returns the field without its mean, divided by its deviation.

@@ -1,6 +1,6 @@
 import DMDFiles
 
-/// What a path names where people give a network. Nothing else classifies such a path.
+/// What a path names where people give a network. ONNX files are only teachers: see ``ONNXBackbone``.
 package enum ModelSource: Sendable {
     /// A file with the weights of one network. If diffusers wrote it, the folder says what the network looks like.
     case weights(path: String, UNet2DFolder?)

@@ -1,3 +1,4 @@
+import DMDONNX
 import DMDTensors
 
 extension StudentGraph {
@@ -258,34 +259,5 @@ private struct ONNXFile {
         value.add(1, name)
         value.add(2, type)
         return value
-    }
-}
-
-/// A message in the binary format of Protocol Buffers: fields with numbers, each an integer or bytes.
-private struct Message {
-    private(set) var bytes: [UInt8] = []
-
-    mutating func add(_ field: Int, _ value: Int) {
-        addVariable(field << 3)
-        addVariable(value)
-    }
-
-    mutating func add(_ field: Int, _ value: [UInt8]) {
-        addVariable(field << 3 | 2)
-        addVariable(value.count)
-        bytes += value
-    }
-
-    mutating func add(_ field: Int, _ value: String) { add(field, Array(value.utf8)) }
-    mutating func add(_ field: Int, _ value: Message) { add(field, value.bytes) }
-
-    /// Seven bits to a byte, the lowest first. The highest bit says that more follow.
-    private mutating func addVariable(_ value: Int) {
-        var left = UInt64(bitPattern: Int64(value))
-        while left > 127 {
-            bytes.append(UInt8(left & 127) | 128)
-            left >>= 7
-        }
-        bytes.append(UInt8(left))
     }
 }

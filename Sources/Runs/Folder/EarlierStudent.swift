@@ -19,7 +19,8 @@ extension OwnedRunFolder {
         let aside = RunFolderLayout("\(layout.path)/teacher-\(step)")
         let results = [layout.pairs, layout.samples, layout.evaluation, layout.evaluationTable, layout.report]
         let shared = [
-            layout.configuration, layout.network, layout.calorimeter, layout.autoencoder, layout.dataFiles,
+            layout.configuration, layout.network, layout.graph, layout.calorimeter, layout.autoencoder,
+            layout.dataFiles,
             layout.latents, layout.texts, layout.checkpoints,
         ]
         let files = FileManager.default

@@ -52,6 +52,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     /// Copies of the files that describe the detector and hold the autoencoder, if the run names such files.
     package var calorimeter: String { path + "/calorimeter.xml" }
     package var autoencoder: String { path + "/autoencoder.safetensors" }
+    /// A copy of a teacher from an ONNX file.
+    package var graph: String { path + "/network.onnx" }
     /// The networks' programs for GPUs.
     package var programs: String { path + "/programs" }
     /// The names of the classes, in the order of their numbers.

@@ -29,6 +29,7 @@ package final class NetworkWeights {
     private lazy var packed = layout.entries.map { _ in
         PackedWeights(keeping: savesMemory ? .nothing : areInFiles ? .forward : .all)
     }
+    private var packedByLayer: [Int: PackedWeights] = [:]
     /// True if each computation packs the weights again, and keeps nothing. Set it before the first one.
     package var savesMemory = false
     /// Where networks compute with these weights; nil for our own kernels.
@@ -192,7 +193,14 @@ package final class NetworkWeights {
     /// Removes all forms that our own kernels have derived from the weights, which have changed or are about to.
     package func removePackedForms() {
         version += 1
-        for forms in packed { forms.removeAll() }
+        for forms in packed + packedByLayer.values { forms.removeAll() }
+    }
+
+    /// The packed forms for a layer whose weight is any function of these weights. The network numbers its layers.
+    package func packedForms(ofLayer layer: Int) -> (packed: PackedWeights, version: Int) {
+        let forms = packedByLayer[layer] ?? PackedWeights(keeping: savesMemory ? .nothing : .all)
+        packedByLayer[layer] = forms
+        return (forms, version)
     }
 
     /// The weight at an index for a layer that only reads it.

@@ -7,6 +7,7 @@ extension RunConfiguration {
     /// Reads the shape of the networks from the files that the configuration names: those of the data, and those of the
     /// teacher. The folder of a published model describes all networks, and has their autoencoder.
     package mutating func readNamedFiles(continuesRun: Bool) throws(ConfigurationError) {
+        let graph = try openGraph(continuesRun: continuesRun)
         do {
             let savesMemory = network.savesMemory
             let isKnown = ControlEnvironment.isRestart && ArrayKind.matches(self) && useRecordedNetwork()
@@ -15,6 +16,7 @@ extension RunConfiguration {
         } catch {
             guard continuesRun, error.isAboutMissingFile, useRecordedNetwork() else { throw error }
         }
+        if let graph { return network.use(graph) }
         guard teacher.isGiven else { return }
         do throws(ModelFolderError) {
             switch try ModelSource(path: teacher.weights) {
@@ -41,7 +43,7 @@ extension RunConfiguration {
     /// The error that the teacher's file is not there. A run can be inspected without it, so it is only an error if other
     /// keys do not fit: without the teacher, nobody can tell.
     package var missingFile: ConfigurationError? {
-        guard teacher.isGiven, teacher.model == nil else { return nil }
+        guard teacher.isGiven, teacher.model == nil, !teacher.isONNX else { return nil }
         do {
             _ = try SafetensorsFile(path: ShippedWeights.path(of: teacher.weights))
             return nil

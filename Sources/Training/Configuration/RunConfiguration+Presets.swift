@@ -1,8 +1,9 @@
 import DMDDiffusion
+import DMDModels
 import DMDTensors
 
 extension RunConfiguration {
-    /// The values of `distil.recipe`. None depends on the length of a stage, so a run can become longer.
+    /// The values of `distil.recipe`, and the schedule of an ONNX teacher. None depends on the length of a stage, so a run can become longer.
     package var withPresets: Self {
         var preset = self
         switch distil.recipe {
@@ -10,6 +11,7 @@ extension RunConfiguration {
         case .paper: preset.usePaper()
         case .short: preset.useShort()
         }
+        if teacher.isONNX { preset.network.noiseSchedule = network.prediction.usualSchedule }
         return preset
     }
 

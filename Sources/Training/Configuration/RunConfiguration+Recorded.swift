@@ -1,6 +1,7 @@
 import DMDDatasets
 import DMDFiles
 import DMDModels
+import DMDONNX
 package import DMDRuns
 import Foundation
 
@@ -13,7 +14,11 @@ extension RunConfiguration {
     package init(ofRunIn folder: String) throws(ConfigurationError) {
         self = try .loadRecorded(inRunFolder: folder)
         useCopies { _ in true }
-        if !useRecordedNetwork() { try readNamedFiles(continuesRun: true) }
+        if !useRecordedNetwork() {
+            try readNamedFiles(continuesRun: true)
+        } else if teacher.isONNX {
+            network.use(try graph(at: RunFolderLayout(run.folder).graph))
+        }
     }
 
     /// Takes the shape of the networks from the run folder, and the copies of files that are gone. Returns false if the folder
@@ -35,6 +40,9 @@ extension RunConfiguration {
     /// Writes down what ``init(ofRunIn:)`` needs, as it is now.
     func recordNetwork() throws(CheckpointError) {
         let layout = RunFolderLayout(run.folder)
+        if let graph = network.graph, !(ControlEnvironment.isRestart && DurableFolder.isFile(layout.graph)) {
+            try AtomicFile.write(graph.file, to: layout.graph)
+        }
         if teacher.model == nil { try AtomicFile.write(network.json, to: layout.network) }
         for (_, file, copy) in Self.copiedFiles {
             let (value, target) = (self[keyPath: file], layout[keyPath: copy])

@@ -136,6 +136,9 @@ extension RunConfiguration {
     private static func guidanceProblem(_ configuration: RunConfiguration, scale: Double) -> String? {
         // Published models of texts were trained for guidance.
         if scale == 1 || configuration.teacher.model != nil { return nil }
+        if configuration.network.backbone == .onnx {
+            return "\(scale.yaml) needs to know what stands for no condition, which an ONNX file does not say; use 1"
+        }
         if !configuration.network.isConditional {
             return "\(scale.yaml) needs a teacher that reads labels; use 1, or network.conditional true"
         }
@@ -157,8 +160,8 @@ extension RunConfiguration {
         _ key: String, _ type: @escaping @Sendable (Self) -> ElementType
     ) -> ConfigurationRelation<Self> {
         ConfigurationRelation(key, ["network.type", "distil.loraRank", "precision.teacher"]) {
-            if $0.network.backbone == .mlp && type($0) == .bfloat16 {
-                return "bfloat16 does not go with network.type mlp; leave it out"
+            if [.mlp, .onnx].contains($0.network.backbone) && type($0) == .bfloat16 {
+                return "bfloat16 does not go with network.type \($0.network.backbone.rawValue); leave it out"
             }
             return $0.distil.loraRank > 0 && type($0) != $0.precision.teacher
                 ? "\(type($0).yaml) differs from precision.teacher, but adapters (distil.loraRank) compute as the "
@@ -187,7 +190,7 @@ extension RunConfiguration {
             let (ranks, microbatches) = ($0.launch.ranks, microbatches($0))
             guard ranks > microbatches, StagePlan($0).contains(stage) else { return nil }
             return
-                "\(ranks) ranks are more than \(name).microbatches (\(microbatches)); use at most \(microbatches) ranks or more microbatches"
+                "\(ranks) ranks\($0.launch.hostFile.isEmpty ? "" : " on the hosts") are more than \(name).microbatches (\(microbatches)); use at most \(microbatches) ranks or more microbatches"
         }
         return [batchIsWholeMicrobatches, ranksFit]
     }

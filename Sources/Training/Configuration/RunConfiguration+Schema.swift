@@ -43,9 +43,9 @@ extension RunConfiguration {
                 + "each (files); auto = found out from the files", before: "first"),
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
-            "transform of the values before training: by the nature of each column (auto), none (linear), logarithm (log), or energy fractions per "
+            "transform of the values before training: by the nature of each column (auto), standardised (linear), logarithm (log), or energy fractions per "
                 + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy), "
-                + "or the ranks of total, layers and cells as normal numbers (quantiles)"),
+                + "or the ranks of total, layers and cells as normal numbers (quantiles); an ONNX teacher has none"),
         ConfigurationKey(
             "data.whitening", \.data.whitening, .within(0...1),
             "how far the strong and the weak patterns of arrays are then brought to one size; 0 = not at all, 1 = fully",
@@ -71,7 +71,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
             "U-Net (grid, adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
-                + "convolutions for showers in equal round layers (rings), or the architecture of the folder in teacher.weights (stableDiffusion, unet2d, transformer2d)"
+                + "convolutions for showers in equal round layers (rings), or the architecture of teacher.weights (onnx, stableDiffusion, unet2d, transformer2d)"
         ),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
@@ -104,6 +104,13 @@ extension RunConfiguration {
             "true = rings has weights for each angle, for showers without rotational symmetry",
             binding: .stage(.teacher), before: "false"),
         ConfigurationKey(
+            "network.readsMaps", \.network.readsMaps, .any,
+            "true = a grid reads conditions with the axes of an example, such as a coarse map, place by place",
+            before: "false"),
+        ConfigurationKey(
+            "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
+            before: "[]"),
+        ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
             "resolutions with self-attention", binding: .stage(.teacher)),
         ConfigurationKey(
@@ -116,12 +123,14 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.prediction", \.network.prediction, .any,
             "prediction target: edm = the denoised image, with EDM's preconditioning; epsilon = the noise; v; flow = "
-                + "the velocity"),
+                + "the velocity towards the noise, reverseFlow towards the data; x0; denoiser = x0 from x0 + sigma eps and sigma"
+        ),
         ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
-            "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), or linear "
+            "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
                 + "interpolation (flow). Parameters may follow, as in flow shift=3: sigmaMin, sigmaMax, rho for karras; "
-                + "betaStart, betaEnd; shift, offset, deviation for flow"),
+                + "betaStart, betaEnd, steps; steps, offset for cosine; shift, offset, deviation for flow; time for ONNX teachers"
+        ),
     ]
 
     private static let precisionKeys: [ConfigurationKey<Self>] = [
@@ -144,12 +153,16 @@ extension RunConfiguration {
     private static let teacherKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "teacher.weights", \.teacher.weights, .any,
-            "file with a trained teacher, the folder of a published model or its name in Hugging Face's cache, or "
+            "safetensors or ONNX file with a trained teacher, the folder of a published model or its name in Hugging Face's cache, or "
                 + "emoji-teacher; empty = train one",
             mayChangeOnResume: true, files: Set(ShippedWeights.allCases.map(\.rawValue))),
         ConfigurationKey(
             "teacher.weightsSHA256", \.teacher.weightsSHA256, .hashOrEmpty,
             "SHA-256 of teacher.weights; the first start fills it in, and later starts refuse another teacher"),
+        ConfigurationKey(
+            "teacher.mustFitData", \.teacher.mustFitData, .any,
+            "true = refuse an ONNX teacher whose stated prediction and schedule do not fit the data; false = warn",
+            mayChangeOnResume: true, binding: .never, before: "true"),
         ConfigurationKey(
             "teacher.steps", \.teacher.steps, .atLeast(1), "training steps", binding: .never),
         ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "global batch size, in images"),

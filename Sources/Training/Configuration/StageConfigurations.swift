@@ -6,7 +6,7 @@ import Foundation
 
 /// The settings of the `teacher` stage: EDM training (Karras et al. 2022, section 5 and table 1).
 package struct TeacherConfiguration: Sendable, Equatable {
-    /// A trained teacher: a safetensors file, the name of shipped weights, or the folder of a published model. Empty: the
+    /// A trained teacher: a safetensors or ONNX file, the name of shipped weights, or the folder of a published model. Empty: the
     /// run trains one.
     package var weights = ""
 
@@ -17,6 +17,9 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// SHA-256 of that file, lower-case hexadecimal. If it is empty, the first start fills it in, so that the run keeps
     /// its teacher.
     package var weightsSHA256 = ""
+
+    /// True if a run does not begin with a teacher from an ONNX file that fails the ``ConventionCheck``.
+    package var mustFitData = true
 
     /// Updates.
     package var steps = 1500

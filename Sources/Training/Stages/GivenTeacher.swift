@@ -3,10 +3,11 @@ import DMDDiffusion
 import DMDFiles
 package import DMDKernels
 import DMDModels
+import DMDONNX
 package import DMDTensors
 
-// A teacher that was trained elsewhere comes as one safetensors file, which has the network's names and shapes. Or it is a
-// published model, whose weights stay in its folder.
+// A teacher that was trained elsewhere comes as one safetensors file, which has the network's names and shapes. Or it is an
+// ONNX file, or a published model, whose weights stay in its folder.
 extension RunConfiguration {
     /// Fills in the hash of the teacher's file. `run.yaml` then records it, and the run can only go on with the same
     /// teacher. Without a file nothing changes.
@@ -22,6 +23,10 @@ extension RunConfiguration {
                 return try model.denoiserSHA256()
             }
             try checkTeacher(sha256: bound.teacher.weightsSHA256)
+            return bound
+        }
+        if let graph = network.graph {
+            bound.teacher.weightsSHA256 = try readTeacherFile(into: NetworkWeights(graph.layout))
             return bound
         }
         do {
@@ -40,10 +45,16 @@ extension RunConfiguration {
     package func readTeacherFile(into weights: NetworkWeights) throws(TeacherFileError) -> String {
         let sha256: String
         do {
-            let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
-            let storedName = file.storedName
-            sha256 = try file.readAll(into: weights.named.map { TensorDestination(storedName($0), $1) })
-            for (name, value) in weights.named { try value.checkIsFinite(storedName(name), in: file.path) }
+            if let graph = network.graph {
+                graph.read(into: weights)
+                sha256 = graph.sha256
+                for (name, value) in weights.named { try value.checkIsFinite(name, in: teacher.weights) }
+            } else {
+                let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
+                let storedName = file.storedName
+                sha256 = try file.readAll(into: weights.named.map { TensorDestination(storedName($0), $1) })
+                for (name, value) in weights.named { try value.checkIsFinite(storedName(name), in: file.path) }
+            }
         } catch {
             throw .unusable(error)
         }
@@ -65,6 +76,17 @@ extension RunConfiguration {
     /// What makes a poor student of a given teacher, though a run can use it. Nil if there is nothing.
     var teacherDoubt: (fact: String, advice: String)? {
         guard teacher.isGiven else { return nil }
+        if let graph = network.graph {
+            let others = graph.layout.entries.map(\.nameInGraph).filter {
+                !$0.hasSuffix("weight") && !$0.hasSuffix("bias")
+            }
+            return graph.marksParameters || others.isEmpty
+                ? nil
+                : (
+                    "\(teacher.weights) does not mark its parameters, so \(others.listed()) are trained",
+                    "name any buffers among them in network.frozen"
+                )
+        }
         let advice = "its student will be blurred; name the model that it came from in teacher.weights"
         if let model = teacher.model { return model.signOfStudent.map { ("\(teacher.weights) \($0)", advice) } }
         let file = try? SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))

@@ -28,7 +28,8 @@ extension Worker {
     func tryTeacher(_ teacher: FrozenTeacher, _ images: TrainingImages) throws {
         guard let lead, try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty else { return }
         try configuration.teacher.model?.checkWeightsAreFinite()
-        guard images.source.hasImages else { return }
+        // The ``ConventionCheck`` has tried an ONNX teacher.
+        guard images.source.hasImages, !configuration.teacher.isONNX else { return }
         let (seed, settings) = (configuration.run.seed, configuration.distil)
         let batch = settings.batch / settings.microbatches
         // A few images at two levels are enough to notice a gross fault.

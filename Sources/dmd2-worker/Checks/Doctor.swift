@@ -92,6 +92,10 @@ package struct Doctor {
             return nil
         }
         for doubt in configuration.doubts { report(Finding(.warning, name, doubt.fact, advice: doubt.advice)) }
+        if let finding = configuration.conventionFinding {
+            report(finding)
+            return stored
+        }
         guard let images else {
             report(Finding(.skipped, name, "there are no images to try it on"))
             return stored

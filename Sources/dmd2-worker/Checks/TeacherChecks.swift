@@ -24,7 +24,7 @@ package enum NoiseLevelCheck {
         func text(_ sigma: some BinaryFloatingPoint) -> String { NumberText.figure(Double(sigma)) }
         let students = settings.studentSigmas.map(text).joined(separator: ", ")
         let measured =
-            "\(schedule.rawValue) has \(levels.count) levels, from sigma \(text(levels[0])) to \(text(levels[last])); the "
+            "\(schedule.name) has \(levels.count) levels, from sigma \(text(levels[0])) to \(text(levels[last])); the "
             + "matching loss uses \(text(levels[settings.minIndex])) (index \(settings.minIndex)) to "
             + "\(text(levels[settings.maxIndex])) (index \(settings.maxIndex)), the student \(students)"
         func failed(_ fault: String, _ advice: String) -> Finding {
@@ -37,7 +37,7 @@ package enum NoiseLevelCheck {
             return failed(
                 "an end is \(found), but the published one is \(published)", Self.wrongBuild)
         }
-        if let index = (0..<last).first(where: { !(levels[$0] < levels[$0 + 1]) }) {
+        if let index = (0..<last).first(where: { !(levels[$0] < levels[$0 + 1] || published == nil) }) {
             return failed("levels \(index) and \(index + 1) do not ascend", Self.wrongBuild)
         }
         if let first = published?.firstTime,

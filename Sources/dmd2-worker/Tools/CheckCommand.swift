@@ -37,7 +37,8 @@ struct CheckCommand: ParsableCommand {
             configuration: configuration.recordedYAML, sizes: sizes, mpiLibrary: MPICommunicator.libraryVersion,
             workerSettings: ["run.defaults=\(configuration.run.defaults)"]
                 + (teacher.isGiven ? ["teacher.weightsSHA256=\(teacher.weightsSHA256)"] : []) + lengths.overrides,
-            notices: lengths.notices, outgrownTeacherSteps: lengths.outgrownTeacherSteps)
+            notices: lengths.notices + (try configuration.checkConvention(fresh: fresh)),
+            outgrownTeacherSteps: lengths.outgrownTeacherSteps)
     }
 }
 

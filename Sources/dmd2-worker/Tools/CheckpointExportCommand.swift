@@ -17,7 +17,8 @@ struct CheckpointExportCommand: ParsableCommand {
             It takes the newest good checkpoint, or the one that --step names.
 
             A student becomes a C file if --output ends in .c, and an ONNX model if it ends in .onnx. Its network \
-            must be an mlp, dit, grid or rings, without captions and autoencoder.
+            must be an mlp, dit, grid or rings, without captions and autoencoder. That of an ONNX teacher becomes .onnx, or \
+            .safetensors for the class that the teacher was exported from.
 
             A student of Stable Diffusion becomes a folder that diffusers reads:
 
@@ -74,6 +75,9 @@ struct CheckpointExportCommand: ParsableCommand {
         let checkpoint = try folder.checkpoint(of: role, step: step, configuration)
         let export = try WeightsExport(
             checkpoint, role: role, values: values?.exported, configuration: configuration)
+        if role == .student, configuration.teacher.isONNX {
+            return try writeOwnNetwork(export, configuration, step: checkpoint.manifest.step)
+        }
         if program == .par04 { return try writePar04(export, configuration) }
         if output.hasSuffix(".onnx") || output.hasSuffix(".c") { return try writeProgram(export, configuration) }
         let isOfModel = configuration.teacher.model != nil
@@ -93,6 +97,23 @@ struct CheckpointExportCommand: ParsableCommand {
             : (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
         if let example, !isOfModel { try DenoisingExample(export, configuration: configuration).write(to: example) }
         let line = ExportLine(export, fingerprint, step: checkpoint.manifest.step, tensors: tensors, output: output)
+        print(json ? try BenchmarkFormat.line(line) : line.text)
+    }
+
+    /// Writes the student of an ONNX teacher: weights for the user's class, or a model with its sampler.
+    private func writeOwnNetwork(_ export: WeightsExport, _ configuration: RunConfiguration, step: Int) throws {
+        guard program == nil, output.hasSuffix(".safetensors") || output.hasSuffix(".onnx") && !half else {
+            throw CommandFailure(
+                .usage,
+                "--output \(output): the student of an ONNX teacher becomes .safetensors, or .onnx without --half and --for"
+            )
+        }
+        let student = try ONNXStudent(export, configuration)
+        let fingerprint =
+            try output.hasSuffix(".onnx")
+            ? student.writeModel(to: output) : student.writeWeights(to: output, inHalfPrecision: half)
+        if let example { try student.writeExample(to: example) }
+        let line = ExportLine(export, fingerprint, step: step, tensors: export.tensors.count, output: output)
         print(json ? try BenchmarkFormat.line(line) : line.text)
     }
 

@@ -66,7 +66,7 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         help:
-            "Conditions of each example, in the order of data.conditions, such as 65536 or gamma,-0.3. Default: those of some of the data."
+            "Conditions of each example, in the order of data.conditions, such as 65536 or gamma,-0.3; or a file with a row for each example. Default: those of some of the data."
     )
     var conditions: NumberList<String>?
 
@@ -244,10 +244,14 @@ struct SampleCommand: ParsableCommand {
         let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
         try configuration.checkIsNoInput(output)
         ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
-        let count = images ?? 1000
+        let given = try conditions.map { list in
+            let path = list.values.joined(separator: ",")
+            return TableFile.canWrite(path) ? try kind.conditions(inFile: path) : [list.values]
+        }
+        let count = images ?? (given?.first == conditions?.values ? nil : given?.count) ?? 1000
         var display = StepsDisplay()
         let samples = try SampledArrays(
-            sampler(folder, configuration), configuration: configuration, count: count, conditions: conditions?.values,
+            sampler(folder, configuration), configuration: configuration, count: count, conditions: given,
             seed: seed ?? configuration.run.seed
         ) { display.show("examples", step: $0, of: count) }
         display.finish()

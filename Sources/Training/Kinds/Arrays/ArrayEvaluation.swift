@@ -57,6 +57,7 @@ extension ArrayKind {
             }
         }()
         let conditionUnit = firstCondition.map { ObservableUnit($0.name.onOneLine, values: conditions.map { $0[0] }) }
+        let summary = configuration.network.conditionArrays.map(ConditionSummary.init)
         func observed(_ rows: [ArrayData.Row], of origin: String) throws -> ObservedExamples {
             let values = rows.map { zip(units, observables.values($0)).map { $0($1) } }
             for (example, row) in values.enumerated() {
@@ -68,7 +69,7 @@ extension ArrayKind {
             return ObservedExamples(
                 observables: values,
                 conditions: rows.map { row in conditionUnit.map { [$0(row.conditions[0])] } ?? [] },
-                encodedConditions: rows.map { transform.encoded(conditions: $0.conditions) })
+                encodedConditions: rows.map { transform.encoded(conditions: $0.conditions) }.map { summary?($0) ?? $0 })
         }
         let (data, others) = (try observed(heldOut, of: "the data"), try observed(learnt, of: "the data"))
         let (teacher, student) = (

@@ -3,6 +3,7 @@ package import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDONNX
 package import DMDRuns
 import DMDTensors
 import Foundation
@@ -41,8 +42,13 @@ package struct ArrayKind: DataKind {
             $0.data.transform.dividesEnergy && $0.data.calorimeter.isEmpty
                 ? "\($0.data.transform.rawValue) needs the detector's layers in data.calorimeter" : nil
         },
+        rule("data.transform", ["teacher.weights"]) {
+            $0.teacher.isONNX == ($0.data.transform == .unchanged)
+                ? nil
+                : "is none for an ONNX teacher, which needs the numbers of its training, and only then; leave it out"
+        },
         ConfigurationRelation("data.whitening", ["data.transform"]) {
-            $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || Self($0).keepsEarlierWays)
+            $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || $0.teacher.isONNX || Self($0).keepsEarlierWays)
                 ? "does not go with data.transform \($0.data.transform.rawValue) here; use auto, or leave it out" : nil
         },
         ConfigurationRelation("data.calorimeter", ["data.source", "data.conditions"]) {
@@ -95,6 +101,10 @@ package struct ArrayKind: DataKind {
             setNetwork(
                 of: &configuration, sizes: grid ?? sizes,
                 numberCount: ArrayTransform.numberCount(of: arrays.conditionFields))
+            if configuration.network.readsMaps {
+                configuration.network.conditionArrays = arrays.conditionFields.map(ConditionArray.init)
+            }
+            try configuration.network.graph?.checkReads(arrays)
             if let grid, configuration.network.backbone == .rings, data.transform == .quantiles {
                 configuration.network.imageChannels = grid.reduce(1, *)
                 configuration.network.numberCount += LayerNumbers.count(in: grid)
@@ -169,10 +179,11 @@ package struct ArrayKind: DataKind {
             : ShapeObservables(network, decoding: transform?.decoding(sigmaData: sigmaData), sample: sample)
     }
 
-    /// The numbers that the networks read of `data.conditions`.
+    /// The numbers that stand for `data.conditions` in comparisons.
     var givenNumberCount: Int {
         let network = configuration.network
-        return network.numberCount - (network.backbone == .rings ? LayerNumbers.count(in: network.arraySizes) : 0)
+        return network.conditionArrays.map { ConditionSummary($0).count } ?? network.numberCount
+            - (network.backbone == .rings ? LayerNumbers.count(in: network.arraySizes) : 0)
     }
 
     package func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)? {

@@ -151,6 +151,13 @@ extension ArrayKind {
         let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
         let sample = try arrays.rows(indices)
         let (transform, notes): (ArrayTransform, [String]) = try {
+            if kind == .unchanged {
+                let (ranges, read) = (try arrays.conditionRanges(), configuration.network.conditionArrays ?? [])
+                return (
+                    ArrayTransform(
+                        unchanged: sample, sizes: arrays.sizes, fields: fields, ranges: ranges, arrays: read), []
+                )
+            }
             if !isEarlier, let given = try teachersTransform(for: arrays, fields) {
                 return (given, noteOnTeacher(given, sample, indices, arrays))
             }
@@ -234,9 +241,7 @@ extension ArrayKind {
                 wanted: "those of its teacher" + (learnt.map { ", \($0.listed())" } ?? ""),
                 cure: "give data.values, data.conditions and data.transform as in the teacher's run")
         }
-        var ranges = ConditionRanges()
-        try arrays.forEachRow(0..<arrays.count, readsValues: false) { ranges.add($1.conditions) }
-        return transform.completed(fields: fields, conditionRanges: ranges.all)
+        return transform.completed(fields: fields, conditionRanges: try arrays.conditionRanges())
     }
 
     private func noteOnTeacher(
@@ -397,6 +402,12 @@ extension ArrayKind {
 }
 
 extension ArrayData {
+    fileprivate func conditionRanges() throws -> [ClosedRange<Double>] {
+        var ranges = ConditionRanges()
+        try forEachRow(0..<count, readsValues: false) { ranges.add($1.conditions) }
+        return ranges.all
+    }
+
     fileprivate func place(of fault: ArrayFault, example: Int) -> String {
         switch fault.place {
         case .value(let number): place(of: example, number: number, isCondition: false)

@@ -11,7 +11,7 @@ struct PreparedArrays: ExampleSource {
     let transform: ArrayTransform
     /// The deviation of each number.
     let sigmaData: Float
-    var standardisedDeviation: Float? { sigmaData }
+    var standardisedDeviation: Float? { if case .unchanged = transform.scaling { nil } else { sigmaData } }
     /// The places of the examples in the files; nil for all.
     private let members: Subset?
 

@@ -13,20 +13,21 @@ package struct SampledArrays {
     package let doubt: String?
     private let table: TableFile
 
-    /// Makes examples. All have the given conditions: numbers, or words of classes. If there are none, they have those of some of
-    /// the data.
+    /// Makes examples. They have the given conditions in turn: numbers, or words of classes. If there are none, they have those of
+    /// some of the data.
     ///
     /// Throws: if the run has not prepared its data, if its files cannot be read, if the conditions do not fit, or if an example is
     /// not finite.
     package init(
-        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions texts: [String]? = nil,
+        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions texts: [[String]]? = nil,
         seed: UInt64, report: (Int) -> Void = { _ in }
     ) throws {
         let kind = ArrayKind(configuration)
         let transform = try kind.transform() ?? kind.savedTransform()
         let given = try texts.map(transform.conditions(named:))
         let conditions =
-            try given.map { [[Double]](repeating: $0, count: count) } ?? kind.someConditions(count: count, seed: seed)
+            try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
+            ?? kind.someConditions(count: count, seed: seed)
         var examples: [Double] = []
         try sampler.forEachBatch(of: transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData), seed: seed)
         { range, rows in
@@ -36,7 +37,7 @@ package struct SampledArrays {
             .joined()
             report(range.upperBound)
         }
-        (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt))
+        (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt(aboutAny:)))
         let (fields, source) = (kind.fields(of: transform), kind.savedSource)
         let form = source?.form
         for (field, places) in zip(fields.values, fields.values.ranges) {
@@ -59,8 +60,11 @@ package struct SampledArrays {
         }
         let known = columns(fields.conditions, Array(conditions.joined())) { field in
             // Beside a single array, each array of conditions has two dimensions, as the CaloChallenge's.
-            let sizes = form == nil && field.words == nil ? [field.width] : field.sizes
-            let own = zip(fields.conditions.columns, given ?? []).filter { $0.0.field == field }.map(\.1)
+            let sizes =
+                form == nil && field.words == nil && configuration.network.conditionArrays == nil
+                ? [field.width] : field.sizes
+            let places = zip(fields.conditions, fields.conditions.ranges).first { $0.0 == field }?.1 ?? 0..<0
+            let own = (given ?? []).lazy.flatMap { $0[places] }
             return Field(
                 name: field.name, sizes: sizes, kind: own.allSatisfy(field.kind.holds) ? field.kind : .float64,
                 words: field.words)
@@ -73,6 +77,14 @@ package struct SampledArrays {
 }
 
 extension ArrayKind {
+    /// The rows of a file that has the conditions under their names in the data, as people would type them.
+    package func conditions(inFile path: String) throws -> [[String]] {
+        let wanted = fields(of: try savedTransform()).conditions
+        let arrays = try ArrayData(path: path, values: path.hasSuffix(".npy") ? [] : wanted.map(\.name), conditions: [])
+        let words = arrays.valueFields.columns.map(\.field.words)
+        return try arrays.rows(0..<arrays.count).map { zip(words, $0.values).map { $0?[Int($1)] ?? "\($1)" } }
+    }
+
     /// The extension of a file of samples that is like the data's.
     package var sampleEnding: String { savedSource?.form?.ending ?? "h5" }
 }

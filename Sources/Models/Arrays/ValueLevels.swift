@@ -1,0 +1,32 @@
+import DMDDiffusion
+
+/// The range and the resolution of values that no transform changes.
+///
+/// A network never hits a bound or a grey level exactly, and a discriminator would look at nothing else. So observables see
+/// clipped and rounded values.
+package struct ValueLevels: Sendable, Equatable, Codable {
+    private let least: Float, most: Float, deviation: Float
+    /// The distance between levels; 0 unless the values lie on a grid.
+    private let step: Float
+
+    init(_ all: [Double]) {
+        let limit = Double(Float.greatestFiniteMagnitude) / 2
+        let values = stride(from: 0, to: all.count, by: (all.count >> 19) | 1).map { min(limit, max(-limit, all[$0])) }
+        let (levels, mean) = (Set(values).sorted(), values.reduce(0, +) / Double(values.count))
+        let (gaps, span) = (zip(levels.dropFirst(), levels).map(-).sorted(), levels[levels.count - 1] - levels[0])
+        let gap = gaps.isEmpty ? 1 : span / (span / gaps[gaps.count / 2]).rounded()
+        let isGrid = levels.allSatisfy { abs(($0 - levels[0]).remainder(dividingBy: gap)) < 0.1 * gap }
+        (least, most, step) = (Float(levels[0]), Float(levels[0] + span), isGrid ? Float(gap) : 0)
+        deviation = max(
+            1e-20, Float((values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(values.count)).squareRoot()))
+    }
+
+    /// The values in units of their deviation. The gradient passes the rounding.
+    @Sendable func observe(_ row: [Float]) -> Observation {
+        let clipped = row.map { min(most, max(least, $0)) }
+        return Observation(clipped.map { (step > 0 ? least + step * (($0 - least) / step).rounded() : $0) / deviation })
+        { slopes in
+            row.indices.map { row[$0] == clipped[$0] ? slopes[$0] / deviation : 0 }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package import DMDTensors
+import Foundation
+
+/// One call of a student, in the terms of the user's network. With y = 0 before the first:
+///
+///     x = y + noise · (standard normal numbers);  y = skip · x + output · network(input · x, time, conditions...)
+package struct StudentCall: Sendable, Codable {
+    package let noise: Float, input: Float, time: Float, skip: Float, output: Float
+
+    package init(noise: Float, input: Float, time: Float, skip: Float, output: Float) {
+        (self.noise, self.input, self.time, self.skip, self.output) = (noise, input, time, skip, output)
+    }
+}
+
+extension ONNXNetwork {
+    /// The inputs of a student's model: `noise`, then `noise1` and so on for further calls, then the conditions.
+    package func studentInputs(callCount: Int) -> [GraphPort] {
+        let names = (0..<callCount).map { $0 == 0 ? "noise" : "noise\($0)" }
+        return names.map(noisy.renamed)
+            + conditions.map { (names + ["examples"]).contains($0.name) ? $0.renamed($0.name + ".given") : $0 }
+    }
+
+    /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`.
+    package func studentFile(_ weights: NetworkWeights, calls: [StudentCall], about: String) -> [UInt8] {
+        var student = graph
+        (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
+        (student.inputs, student.output) = (studentInputs(callCount: calls.count), noisy.renamed("examples"))
+        var shared = Dictionary(zip(conditions.map(\.name), student.inputs.dropFirst(calls.count).map(\.name))) { $1 }
+        let trained = Dictionary(uniqueKeysWithValues: weights.named)
+        for (index, array) in graph.initializers.enumerated() {
+            let name = Self.weightPrefix + array.name
+            (shared[array.name], student.initializers[index].name) = (name, name)
+            if let tensor = trained[name] { student.initializers[index].data = Data(buffer: tensor.buffer) }
+        }
+        @discardableResult
+        func add(_ operation: String, _ inputs: [String], _ integers: [String: Int] = [:], as name: String? = nil)
+            -> String
+        {
+            let name = name ?? "sampler/\(student.nodes.count)"
+            student.nodes.append(Node(operation, inputs, name, integers))
+            return name
+        }
+        func constant(_ array: StoredArray) -> String {
+            let name = "sampler/\(student.nodes.count)"
+            student.nodes.append(Node(constant: array, name))
+            return name
+        }
+        func times(_ factor: Float, _ x: String, as name: String? = nil) -> String {
+            add("Mul", [x, constant(StoredArray(factor))], as: name)
+        }
+        let timeSizes = add(
+            "Concat", [add("Shape", ["noise"], ["end": 1]), constant(StoredArray(time.sizes))], ["axis": 0])
+        var examples: String?
+        for (number, call) in calls.enumerated() {
+            func own(_ name: String) -> String { name.isEmpty ? "" : shared[name] ?? "call\(number)/\(name)" }
+            let noise = times(call.noise, student.inputs[number].name)
+            let x = examples.map { add("Add", [$0, noise]) } ?? noise
+            _ = times(call.input, x, as: own(noisy.name))
+            add(
+                "Cast", [add("Expand", [constant(StoredArray(call.time)), timeSizes])], ["to": time.type.rawValue],
+                as: own(time.name))
+            for var node in graph.nodes.enumerated().flatMap({ repairs[$0] ?? [$1] }) {
+                (node.inputs, node.outputs) = (node.inputs.map(own), node.outputs.map(own))
+                student.nodes.append(node)
+            }
+            examples = add(
+                "Add", [times(call.skip, x), times(call.output, own(graph.output.name))],
+                as: number + 1 == calls.count ? "examples" : nil)
+        }
+        return student.file(about: about)
+    }
+}
+
+extension GraphPort {
+    fileprivate func renamed(_ name: String) -> Self {
+        var port = self
+        port.name = name
+        return port
+    }
+}

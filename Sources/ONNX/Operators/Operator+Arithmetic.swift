@@ -1,0 +1,119 @@
+import DMDKernels
+import DMDTensors
+
+extension Operator {
+    static let arithmetic: Table = [
+        "Sqrt": unary(.squareRoot), "Exp": unary(.exponential), "Log": unary(.logarithm), "Sin": unary(.sine),
+        "Cos": unary(.cosine), "Tanh": unary(.tanh), "Erf": unary(.erf), "Sigmoid": unary(.logistic),
+        "Softplus": unary(.softplus), "Mish": unary(.mish), "Abs": unary(.absolute), "Floor": unary(.floor),
+        "Add": chain(.add), "Sum": chain(.add), "Sub": chain(.subtract), "Mul": chain(.multiply), "Pow": chain(.power),
+        "Min": chain(.minimum), "Max": chain(.maximum), "And": chain(.minimum), "Or": chain(.maximum),
+        "Div": { n, b in try b.cast(b.map(.divide, n[0].typed(.float64), n[1]), to: n[0].type) },
+        "Mod": { n, b in
+            let quotient = try b.map(.divide, n[0].typed(.float64), n[1])
+            let whole = try n.node.integer("fmod") == 1 ? b.cast(quotient, to: .int64) : b.map(.floor, quotient)
+            return try b.map(.subtract, n[0], b.map(.multiply, whole, n[1]))
+        },
+        "Neg": { n, b in try b.map(.multiply, n[0], -1) },
+        "Reciprocal": { n, b in try b.map(.divide, b.filled(1, [], n[0].type), n[0]) },
+        "Sign": { n, b in try b.sign(n[0]) },
+        "Clip": { n, b in
+            let raised = try n.optional(1).map { try b.map(.maximum, n[0], $0) } ?? n[0]
+            return try n.optional(2).map { try b.map(.minimum, raised, $0) } ?? raised
+        },
+        "Cast": { n, b in try b.cast(n[0], to: NumberType(code: n.node.integer("to"))) },
+        "CastLike": { n, b in try b.cast(n[0], to: n[1].type) },
+
+        "Relu": { n, b in try b.map(.maximum, n[0], 0) },
+        "LeakyRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n.node.number("alpha", or: 0.01)) } },
+        "PRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n[1]) } },
+        "Elu": { n, _ in try n.elu(alpha: 1) },
+        "Selu": { n, b in try b.map(.multiply, n.elu(alpha: 1.673_263_2), n.node.number("gamma", or: 1.050_701)) },
+        "Gelu": { n, b in
+            let form: GELU = try n.choice("approximate", "none", "tanh") == "tanh" ? .tanh : .exact
+            return try b.activated(.layer { gelu($0[0], form) }, n[0])
+        },
+
+        "Equal": { n, b in try b.map(.equal, n[0], n[1]).typed(.bool) },
+        "Less": { n, b in try b.map(.less, n[0], n[1]).typed(.bool) },
+        "Greater": { n, b in try b.map(.less, n[1], n[0]).typed(.bool) },
+        "LessOrEqual": { n, b in try b.not(b.map(.less, n[1], n[0])) },
+        "GreaterOrEqual": { n, b in try b.not(b.map(.less, n[0], n[1])) },
+        "Not": { n, b in try b.not(n[0]) },
+        "IsNaN": { n, b in try b.not(b.map(.equal, n[0], n[0])) },
+        "Where": { n, b in try b.chosen(n[0], n[1], n[2]) },
+    ]
+
+    static let reductions: Table = [
+        "ReduceSum": { n, b in try n.reducing { try b.reduced($0, over: $1) } },
+        "ReduceMean": { n, b in try n.reducing { try b.mean($0, over: $1) } },
+        "ReduceL2": { n, b in try n.reducing { try b.map(.squareRoot, b.reduced($0, times: $0, over: $1)) } },
+        "ReduceMax": { n, b in try n.reducing(b.largest) },
+        "ReduceMin": { n, b in
+            try n.reducing { try b.map(.multiply, b.largest(b.map(.multiply, $0, -1), over: $1), -1) }
+        },
+        "ReduceProd": { n, b in
+            try n.reducing { x, axes in
+                try axes.reduce(x) { x, axis in
+                    try require(x.sizes[axis] <= 1024, "it has more than 1,024 factors")
+                    return try (0..<x.sizes[axis]).reduce(b.filled(1, x.sliced(axis, 0..<1).sizes, x.type)) {
+                        try b.map(.multiply, $0, x.sliced(axis, $1..<$1 + 1))
+                    }
+                }
+            }
+        },
+        "GlobalAveragePool": { n, b in try b.mean(n[0], over: Array(n[0].sizes.indices.dropFirst(2))) },
+        "Softmax": { n, b in try b.softmax(n[0], axis: n.axis(or: -1)) },
+    ]
+
+    private static func unary(_ function: ElementFunction) -> Table.Value { { n, b in try b.map(function, n[0]) } }
+
+    private static func chain(_ function: ElementFunction) -> Table.Value {
+        { n, b in try n.inputs.indices.dropFirst().reduce(n[0]) { try b.map(function, $0, n[$1]) } }
+    }
+
+    /// The positive part of the input, plus a function of the negative part.
+    private func rectified(_ function: (View) throws -> View) throws -> View {
+        try builder.map(
+            .add, builder.map(.maximum, self[0], 0), function(builder.map(.minimum, builder.filled(0), self[0])))
+    }
+
+    private func elu(alpha: Double) throws -> View {
+        try rectified {
+            try builder.map(
+                .multiply, builder.map(.subtract, builder.map(.exponential, $0), 1), node.number("alpha", or: alpha))
+        }
+    }
+
+    private func reducing(_ reduce: (View, [Int]) throws -> View) throws -> View {
+        let (x, given) = (try self[0], try axes(1) ?? [])
+        let axes = try given.isEmpty && node.integer("noop_with_empty_axes") == 0 ? Array(x.sizes.indices) : given
+        let y = try reduce(x, axes)
+        return try node.integer("keepdims", or: 1) == 1
+            ? y : y.transposed(x.sizes.indices.filter { !axes.contains($0) })
+    }
+}
+
+extension PlanBuilder {
+    func not(_ x: View) throws -> View { try map(.equal, x, 0).typed(.bool) }
+
+    fileprivate func sign(_ x: View) throws -> View {
+        try map(.subtract, map(.less, filled(0, [], x.type), x), map(.less, x, 0))
+    }
+
+    func cast(_ x: View, to type: NumberType) throws -> View {
+        if type == x.type { return x }
+        if type == .bool { return try not(not(x)) }
+        if type.isWhole, !x.type.isWhole {
+            return try map(.multiply, map(.floor, map(.absolute, x)), sign(x)).typed(type)
+        }
+        origins[x.typed(type)] = origins[x]
+        return try type == .float32 && buffers[x.buffer].numbers != nil ? map(.identity, x.typed(type)) : x.typed(type)
+    }
+
+    /// The maxima with a gradient, which equal elements share.
+    func largest(_ x: View, over axes: [Int]) throws -> View {
+        let areLargest = try map(.equal, x, reduced(x, over: axes, .maximum))
+        return try map(.divide, reduced(map(.masked, x, areLargest), over: axes), reduced(areLargest, over: axes))
+    }
+}

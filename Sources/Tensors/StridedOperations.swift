@@ -1,0 +1,85 @@
+package import DMDKernels
+
+// These read their float32 operands as flat memory, whatever their shapes.
+
+/// A function of one or two arrays, written to the places `target` of a new tensor. All strides have equal sizes.
+///
+/// Results that meet in one place are joined by `update`. A maximum has no gradient.
+package func mapped(
+    _ function: ElementFunction, _ operands: [Variable], _ strides: [Strides], to target: Strides, of shape: Shape,
+    _ update: StridedArray.Update
+) -> Variable {
+    let y =
+        update == .replace ? Tensor(uninitialized: shape) : Tensor(repeating: update == .add ? 0 : -.infinity, shape)
+    let (last, tensors) = (operands.count - 1, operands.map(\.value))
+    withExtendedLifetime(tensors) {
+        StridedArray(y.pointer, target).update(
+            update, with: function, .init(tensors[0].pointer, strides[0]), .init(tensors[last].pointer, strides[last]))
+    }
+    let slots = operands.indices.map { update != .maximum && function.hasSlope($0) ? operands[$0].slot : nil }
+    let kept = function.isLinear ? nil : tensors
+    return result(ofSlots: slots, y) { gradient in
+        let byResult = StridedArray(gradient.pointer, target)
+        func operand(_ index: Int) -> StridedArray { kept.map { .init($0[index].pointer, strides[index]) } ?? byResult }
+        for case (let index, let slot?) in slots.enumerated() {
+            let own = strides[index]
+            let readsEachOnce = own.count == slot.shape.count && own.storedCount == own.count
+            if readsEachOnce, function == .add, own.isDense, target.isDense {
+                slot.add(gradient.reshaped(slot.shape))
+                continue
+            }
+            let isFirst = readsEachOnce && slot.gradient == nil
+            if isFirst { slot.add(Tensor(uninitialized: slot.shape)) }
+            StridedArray(slot.accumulator, own).update(
+                isFirst ? .replace : .add, withSlopeOf: function, by: index, operand(0), operand(last),
+                gradient: byResult)
+        }
+    }
+}
+
+/// The products of `count` pairs of matrices, `[rows, inner]` and `[inner, columns]`. Either may be stored transposed.
+package struct BatchedProduct: Sendable {
+    private let count: Int, rows: Int, inner: Int, columns: Int
+    private let transposed: (a: Bool, b: Bool)
+
+    package init(count: Int, rows: Int, inner: Int, columns: Int, transposed: (a: Bool, b: Bool)) {
+        (self.count, self.rows, self.inner, self.columns, self.transposed) = (count, rows, inner, columns, transposed)
+    }
+
+    private struct Matrices {
+        let start: UnsafeMutablePointer<Float>
+        let rows: Int, columns: Int
+        var isTransposed = false
+
+        var turned: Self { Self(start: start, rows: columns, columns: rows, isTransposed: !isTransposed) }
+        subscript(index: Int) -> UnsafeMutablePointer<Float> { start + index * rows * columns }
+    }
+
+    /// Result: `[count, rows, columns]`.
+    package func callAsFunction(_ a: Variable, _ b: Variable) -> Variable {
+        let left = { Matrices(start: $0, rows: rows, columns: inner, isTransposed: transposed.a) }
+        let right = { Matrices(start: $0, rows: inner, columns: columns, isTransposed: transposed.b) }
+        let y = Tensor(uninitialized: Shape(count, rows, columns))
+        multiply(
+            left(a.value.pointer), right(b.value.pointer), Matrices(start: y.pointer, rows: rows, columns: columns))
+        return result(of: [a, b], y) { gradient in
+            let byResult = Matrices(start: gradient.pointer, rows: rows, columns: columns)
+            if let slot = a.slot {
+                multiply(byResult, right(b.value.pointer).turned, left(slot.accumulator), adds: true)
+            }
+            if let slot = b.slot {
+                multiply(left(a.value.pointer).turned, byResult, right(slot.accumulator), adds: true)
+            }
+        }
+    }
+
+    private func multiply(_ a: Matrices, _ b: Matrices, _ c: Matrices, adds: Bool = false) {
+        if c.isTransposed { return multiply(b.turned, a.turned, c.turned, adds: adds) }
+        for index in 0..<count {
+            MatrixProduct.multiply(
+                a[index], transposedA: a.isTransposed, b[index], transposedB: b.isTransposed, into: c[index],
+                rows: c.rows,
+                inner: a.columns, columns: c.columns, beta: adds ? 1 : 0, isGradient: adds)
+        }
+    }
+}

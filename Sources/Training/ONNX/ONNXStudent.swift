@@ -1,0 +1,74 @@
+import DMDDiffusion
+package import DMDFiles
+import DMDLibrary
+import DMDModels
+import DMDONNX
+import DMDRuns
+import DMDTensors
+import Foundation
+
+/// The student of a teacher from an ONNX file, in the forms that go back to its owner.
+package struct ONNXStudent {
+    private let export: WeightsExport, configuration: RunConfiguration
+    private let network: ONNXNetwork, weights: NetworkWeights
+    private let sampler: StudentSampler
+    private let calls: [StudentCall]
+
+    /// Traps: if the run has another teacher.
+    package init(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
+        guard let network = configuration.network.graph else { preconditionFailure("ONNXStudent: no graph") }
+        let denoiser = Denoiser(configuration.network)
+        (self.export, self.configuration, self.network, weights) = (
+            export, configuration, network, try export.network(network.layout)
+        )
+        sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
+        let c = denoiser.preconditioning
+        calls = sampler.sigmas.enumerated().map { call, sigma in
+            StudentCall(
+                noise: call == 0 ? c.start(sigma) : sigma, input: c.input(sigma),
+                time: network.input(forTime: c.conditioning(sigma)),
+                skip: c.skip(sigma), output: c.output(sigma))
+        }
+    }
+
+    /// The trained parameters under the user's names. The metadata have the calls as JSON, under `student.calls`.
+    package func writeWeights(to path: String, inHalfPrecision: Bool) throws -> FileFingerprint {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        var metadata = export.origin
+        metadata["student.calls"] = String(decoding: try encoder.encode(calls), as: UTF8.self)
+        return try SafetensorsFile.replace(
+            path, by: network.layout.entries.enumerated().map { ($1.nameInGraph, weights[$0]) }, metadata: metadata,
+            as: inHalfPrecision ? .float16 : .float32)
+    }
+
+    package func writeModel(to path: String) throws -> FileFingerprint {
+        let file = network.studentFile(weights, calls: calls, about: configuration.origin(of: export))
+        try AtomicFile.write(file, to: path)
+        return FileFingerprint(byteCount: file.count, sha256: file.withUnsafeBytes(SHA256Hasher.hash))
+    }
+
+    /// Inputs of that model and the `examples` that we make of them, all in float32.
+    package func writeExample(to path: String) throws {
+        let (count, arrays) = (network.fixedBatch ?? 8, configuration.kind as? ArrayKind)
+        let labels = (0..<count).map { $0 % configuration.network.classes }
+        let numbers =
+            try arrays?.someConditions(count: count).map { $0.map { Float($0) } }
+            ?? labels.map { label in network.conditions.map { _ in Float(label) } }
+        let noises = calls.indices.map {
+            RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
+                .normal(Denoiser(configuration.network).shape(count), step: 0, firstSample: 0)
+        }
+        let examples = sampler.sample(weights, condition: Condition(labels: labels, numbers: numbers)) { noises[$0] }
+        func channelsFirst(_ x: Tensor) -> Tensor {
+            reorderAxes(Variable(x), [2, 0, 1]).value.reshaped(Shape([count] + network.noisy.sizes))
+        }
+        let conditions = zip(network.conditions, network.conditions.map(\.width).consecutiveRanges).map {
+            port, places in
+            Tensor(numbers.flatMap { $0[places] }, Shape([count] + port.sizes))
+        }
+        let inputs = zip(network.studentInputs(callCount: calls.count), noises.map(channelsFirst) + conditions)
+        _ = try SafetensorsFile.replace(
+            path, by: inputs.map { ($0.name, $1) } + [("examples", channelsFirst(examples))])
+    }
+}

@@ -1,0 +1,118 @@
+import DMDDatasets
+import DMDDiffusion
+import DMDFiles
+import DMDLibrary
+import DMDModels
+import DMDRuns
+import DMDTensors
+import DMDTestSupport
+import DMDTraining
+import DMDTrainingTestSupport
+import Foundation
+import Testing
+
+/// Runs with conditions of several arrays. `scripts/checks/test-python` has a trained teacher.
+struct ONNXRunTests {
+    private let files = TemporaryRun()
+    private var model: String { files.folder + "/model.onnx" }
+
+    private static let inputs: [String: KeyValuePairs<String, [Int]>] = [
+        "tabular-mlp": ["x": [7], "kind": [], "known": [3]],
+        "cross-attention": ["x": [2, 8, 8], "tokens": [5, 6], "mask": [5]],
+        "monai-3d": ["x": [4, 8, 6], "scan": [1, 4, 8, 6]],
+    ]
+
+    private func write(_ arrays: KeyValuePairs<String, [Int]>, teacher: String? = nil) throws {
+        try DurableFolder.create(files.folder)
+        func numbers(_ name: String, _ sizes: [Int], _ rows: Range<Int>) -> [Float] {
+            RandomStream(seed: 1, purpose: .checkNoise).normal(
+                Shape(rows.count, sizes.reduce(1, *)), step: name.count, firstSample: rows.lowerBound
+            )
+            .elements.map { ["kind", "mask"].contains(name) ? $0 > -0.5 ? 1 : 0 : $0 }
+        }
+        try writeArrays(
+            to: files.folder + "/data.h5",
+            arrays.map { name, sizes in (name, [40] + sizes, { numbers(name, sizes, $0) }) })
+        guard let teacher else { return }
+        try AtomicFile.copy("\(#filePath.parentFolder)/../ONNXTests/Fixtures/onnx/\(teacher)/model.onnx", to: model)
+    }
+
+    private func configuration(_ run: TemporaryRun, _ overrides: String...) throws -> RunConfiguration {
+        try RunConfiguration.parse(
+            yaml: """
+                run: {name: own, folder: \(run.folder)}
+                launch: {threadsPerRank: 1}
+                data: {source: \(files.folder)/data.h5}
+                network: {prediction: v, noiseSchedule: cosine steps=50}
+                teacher: {weights: \(model), steps: 3, batch: 8}
+                imitate: {steps: 1, teacherSteps: 2}
+                distil: {recipe: short, studentUpdates: 2, criticWarmupUpdates: 1, batch: 12, microbatches: 4, studentSigmas: [5, 1]}
+                evaluate: {images: 8, inLoopImages: 16, teacherHeunSteps: 2, batch: 8}
+                """, fileName: "test", overrides: overrides
+        ).bindingTeacherFile()
+    }
+
+    private func student(_ run: TemporaryRun) throws -> (export: WeightsExport, configuration: RunConfiguration) {
+        let configuration = try RunConfiguration(ofRunIn: run.folder)
+        let checkpoint = try #require(
+            try run.layout.checkpoints(of: "distil").newestVerified(settingAside: false).found)
+        return (try WeightsExport(checkpoint, role: .student, values: nil, configuration: configuration), configuration)
+    }
+
+    @Test(
+        "An ONNX teacher gives one student at 1, 2 and 4 ranks, also after a stop and without its file",
+        arguments: inputs.keys.sorted())
+    func equalBits(name: String) throws {
+        try write(#require(Self.inputs[name]), teacher: name)
+        let runs = [TemporaryRun(), TemporaryRun()]
+        let whole = try runAllStages(configuration(runs[0]))
+        _ = try runAllStages(configuration(runs[1]), ranks: 2, upTo: .imitate)
+        try AtomicFile.remove(model)
+        #expect(
+            try runAllStages(RunConfiguration.load(path: runs[1].folder).bindingTeacherFile(), ranks: 4) == whole
+                && whole.count == 2)
+
+        let (export, recorded) = try student(runs[1])
+        _ = try ONNXStudent(export, recorded).writeWeights(
+            to: files.folder + "/student.safetensors", inHalfPrecision: false)
+        let written = try SafetensorsFile(path: files.folder + "/student.safetensors").entries
+        #expect(export.tensors.allSatisfy { written[String($0.name.trimmingPrefix("model."))]?.shape == $0.shape })
+    }
+
+    @Test("Data with other axes than the ONNX teacher's are refused, and so is an untrained teacher")
+    func refusals() throws {
+        try write(["x": [2, 8, 8], "turned": [8, 8, 2], "tokens": [5, 6], "mask": [5]], teacher: "cross-attention")
+        let run = TemporaryRun()
+        for (override, cause) in [
+            ("data.values=turned", "the teacher reads x [2, 8, 8]"),
+            ("data.conditions=[mask, tokens]", "in this order"),
+            ("data.transform=log", "is none for an ONNX teacher"),
+            ("network.prediction=epsilon", "teacher.mustFitData"),
+        ] {
+            let error = #expect(throws: (any Error).self) {
+                try configuration(run, "data.values=x", override).checkConvention(fresh: true)
+            }
+            #expect(error.map { "\($0)".contains(cause) } == true)
+        }
+    }
+
+    @Test("A grid reads a coarse map where it lies, and its student can be exported")
+    func maps() throws {
+        try write(["x": [1, 8, 8], "latitude": [], "coarse": [4, 4]])
+        let run = TemporaryRun()
+        let configuration = try configuration(
+            run, "teacher.weights=''", "data.conditions=[latitude, coarse]", "network.type=grid",
+            "network.readsMaps=true",
+            "network.attentionResolutions=[]", "network.patch=[1, 1, 1]")
+        let network = Denoiser(configuration.network).backbone
+        let corner = Condition(labels: [0], numbers: [[5] + (0..<16).map { $0 == 3 ? 1 : 0 }])
+        let states = try #require(network.embed([0], corner, .frozen(NetworkWeights(network.layout, seed: 1))).text)
+            .value
+        let reached = (0..<64).filter { states.elements[$0 * states.shape[2]] != 0 }
+        #expect(reached == (0..<64).filter { $0 / 8 < 4 && $0 % 8 >= 4 })
+
+        _ = try runAllStages(configuration, ranks: 2)
+        let export = try student(run).export
+        try Student(export.description, export.network(network.layout)).writeONNX(to: model)
+    }
+}
