@@ -6,6 +6,15 @@ package struct Denoiser: Sendable {
     package let preconditioning: Preconditioning
     /// Shape of one image: height, width, channels.
     package let imageShape: (height: Int, width: Int, channels: Int)
+    /// See ``Preconditioning/isDirect``.
+    package var hasDirectStudent = false
+
+    /// The same network as its student calls it.
+    package var ofStudent: Denoiser {
+        var own = preconditioning
+        own.isDirect = hasDirectStudent
+        return Denoiser(backbone, own, imageShape: imageShape)
+    }
 
     /// The weights it reads.
     package var layout: ParameterLayout { backbone.layout }

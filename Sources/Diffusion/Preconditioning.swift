@@ -49,6 +49,9 @@ package struct Preconditioning: Sendable, Equatable {
     package let schedule: NoiseSchedule
     /// Standard deviation of the images, in units of pixel value in -1...1.
     package let sigmaData: Float
+    /// True for a student that returns the image itself: c_skip is 0, and of c_out only the sign is left. One that predicts noise or
+    /// a velocity must cancel its input exactly, and what it misses is grain in its samples.
+    package var isDirect = false
 
     package init(prediction: Prediction = .edm, schedule: NoiseSchedule = .karras, sigmaData: Float) {
         (self.prediction, self.schedule, self.sigmaData) = (prediction, schedule, sigmaData)
@@ -58,7 +61,8 @@ package struct Preconditioning: Sendable, Equatable {
 
     /// c_skip.
     package func skip(_ sigma: Float) -> Float {
-        switch prediction {
+        if isDirect { return 0 }
+        return switch prediction {
         case .edm: dataVariance / (sigma * sigma + dataVariance)
         case .epsilon: 1
         case .v: 1 / (1 + sigma * sigma)
@@ -69,7 +73,8 @@ package struct Preconditioning: Sendable, Equatable {
 
     /// c_out.
     package func output(_ sigma: Float) -> Float {
-        switch prediction {
+        if isDirect { return [.epsilon, .v, .flow].contains(prediction) ? -1 : 1 }
+        return switch prediction {
         case .edm: sigma * sigmaData / (sigma * sigma + dataVariance).squareRoot()
         case .epsilon: -sigma
         case .v: -sigma / (1 + sigma * sigma).squareRoot()

@@ -22,7 +22,7 @@ package struct StudentSampler: Sendable {
         precondition(
             !sigmas.isEmpty && zip(sigmas, sigmas.dropFirst()).allSatisfy { $0 > $1 },
             "StudentSampler: the noise levels \(sigmas) do not descend")
-        (self.denoiser, self.sigmas, self.guidance) = (denoiser, sigmas, guidance)
+        (self.denoiser, self.sigmas, self.guidance) = (denoiser.ofStudent, sigmas, guidance)
     }
 
     /// The network calls for one image.

@@ -91,6 +91,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// The quantity that the network predicts.
     package var prediction: Prediction
 
+    /// True if the student returns its sample itself, whatever the teacher predicts.
+    package var directStudent: Bool {
+        get { hasDirectStudent ?? false }
+        set { hasDirectStudent = newValue ? true : nil }
+    }
+    private var hasDirectStudent: Bool?
+
     /// The noise levels it knows.
     package var noiseSchedule: NoiseSchedule
 

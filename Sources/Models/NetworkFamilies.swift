@@ -70,6 +70,7 @@ extension Denoiser {
                 prediction: configuration.prediction, schedule: configuration.noiseSchedule,
                 sigmaData: Float(configuration.sigmaData)),
             imageShape: (configuration.resolution, configuration.resolution, configuration.imageChannels))
+        hasDirectStudent = configuration.directStudent
     }
 }
 
@@ -85,6 +86,13 @@ extension NetworkConfiguration {
         }
         if readsMaps, backbone != .grid {
             return [NetworkFault("network.readsMaps", "is for network.type grid; leave it out")]
+        }
+        if directStudent, ![.onnx, .unet2D].contains(backbone) {
+            return [
+                NetworkFault(
+                    "network.directStudent",
+                    "is for an ONNX file or a UNet2DModel; leave it out")
+            ]
         }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"

@@ -4,8 +4,11 @@ import Foundation
 /// One call of a student, in the terms of the user's network. With y = 0 before the first:
 ///
 ///     x = y + noise · (standard normal numbers);  y = skip · x + output · network(input · x, time, conditions...)
+///
+/// Then y is clipped to `least...most`.
 package struct StudentCall: Sendable, Codable {
     package let noise: Float, input: Float, time: Float, skip: Float, output: Float
+    package var least: Float = -3e38, most: Float = 3e38
 
     package init(noise: Float, input: Float, time: Float, skip: Float, output: Float) {
         (self.noise, self.input, self.time, self.skip, self.output) = (noise, input, time, skip, output)
@@ -23,6 +26,7 @@ extension ONNXNetwork {
     /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`.
     package func studentFile(_ weights: NetworkWeights, calls: [StudentCall], about: String) -> [UInt8] {
         var student = graph
+        student.producer = "swift-dmd2"
         (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
         (student.inputs, student.output) = (studentInputs(callCount: calls.count), noisy.renamed("examples"))
         var shared = Dictionary(zip(conditions.map(\.name), student.inputs.dropFirst(calls.count).map(\.name))) { $1 }
@@ -63,8 +67,9 @@ extension ONNXNetwork {
                 (node.inputs, node.outputs) = (node.inputs.map(own), node.outputs.map(own))
                 student.nodes.append(node)
             }
+            let y = add("Add", [times(call.skip, x), times(call.output, own(graph.output.name))])
             examples = add(
-                "Add", [times(call.skip, x), times(call.output, own(graph.output.name))],
+                "Clip", [y, constant(StoredArray(call.least)), constant(StoredArray(call.most))],
                 as: number + 1 == calls.count ? "examples" : nil)
         }
         return student.file(about: about)

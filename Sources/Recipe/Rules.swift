@@ -170,8 +170,15 @@ package enum Rules {
 
     /// Noise levels span from well below the data's deviation to well above their strongest pattern. Rare events can be stronger
     /// than any principal component, so the span is wide even for data without one.
-    package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
-        let (deviation, schedule) = (run.network.sigmaData, run.network.noiseSchedule)
+    ///
+    /// `open` is the spectrum of what the conditions leave open. It takes the place of the data's if they decide most of an example.
+    package static func setNoiseLevels(
+        _ run: inout RunConfiguration, _ whole: Spectrum, open: Spectrum? = nil, calls: Int
+    ) {
+        let open = open.flatMap { (1e-6..<0.3).contains($0.deviation / whole.deviation) ? $0 : nil }
+        let (spectrum, deviation, schedule) = (
+            open ?? whole, open?.deviation ?? run.network.sigmaData, run.network.noiseSchedule
+        )
         // An error in predicted noise enters the image times sigma.
         let highestStart: Double = run.network.prediction == .epsilon ? 5 : 80
         let (low, high) = (0.06 * deviation, max(3 * min(spectrum.leadingDeviation, highestStart), 16 * deviation))
@@ -189,6 +196,9 @@ package enum Rules {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
         }
         guard run.network.backbone == .onnx else { return }
+        run.network.directStudent =
+            calls == 1 && [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
+            && !run.network.exampleShape.gridSizes.isEmpty
         let steps = run.distil.studentSigmas.map { Double("\(schedule.nearest(Float($0)))") ?? $0 }
         run.distil.studentSigmas = Set(steps).sorted(by: >)
     }

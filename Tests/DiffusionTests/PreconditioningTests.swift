@@ -108,6 +108,19 @@ private final class ScriptedBackbone: ClosedForm {
         #expect(Preconditioning(sigmaData: 0.5).start(80) == 80)
     }
 
+    @Test("A direct student returns its network's output with the teacher's sign", arguments: Prediction.allCases)
+    func directStudent(prediction: Prediction) {
+        let teacher = Preconditioning(prediction: prediction, schedule: prediction.usualSchedule, sigmaData: 0.5)
+        var denoiser = Denoiser(ScriptedBackbone(answer: Self.clean), teacher, imageShape: (2, 2, 1))
+        denoiser.hasDirectStudent = true
+        let sample = StudentSampler(denoiser: denoiser, sigmas: [5]).sample(
+            NetworkWeights(denoiser.layout), condition: Condition(labels: [nil])
+        ) { _ in
+            Tensor(Self.noise.map { Float($0) }, Shape(1, 2, 2, 1))
+        }
+        #expect(sample.elements == Self.clean.map { Float(teacher.output(5) < 0 ? -$0 : $0) })
+    }
+
     /// A flow whose last level is pure noise.
     private static let wholeFlow = NoiseSchedule(rawValue: "flow shift=3 offset=1") ?? .flow
 

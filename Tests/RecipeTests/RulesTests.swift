@@ -98,6 +98,18 @@ struct RulesTests {
         #expect((1...1000).contains(run.distil.ganMaxIndex))
     }
 
+    @Test("Noise levels follow what conditions leave open, and only one call of a map is direct", arguments: [1, 2])
+    func noiseLevelsOfOwnNetwork(calls: Int) {
+        var run = RunConfiguration(name: "")
+        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .flow, noiseSchedule: .flow)
+        let starts = [0.05, 0.8, .nan].map { share in
+            let open = Spectrum(deviation: share, leadingDeviation: 10 * share)
+            Rules.setNoiseLevels(&run, Spectrum(deviation: 1, leadingDeviation: 30), open: open, calls: calls)
+            return run.distil.studentSigmas[0]
+        }
+        #expect(starts == [1, 60, 60] && run.network.directStudent == (calls == 1))
+    }
+
     @Test("A student of several calls has half the rate, and its critic the same")
     func ratesOfCalls() {
         let runs = [[3.0], [3, 1]].map { sigmas in

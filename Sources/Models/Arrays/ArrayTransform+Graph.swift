@@ -43,7 +43,7 @@ extension ArrayTransform {
     func decoded(
         _ row: StudentGraph.Value, _ conditions: StudentGraph.Value, sigmaData: Float, _ graph: inout StudentGraph
     ) -> StudentGraph.Value {
-        if case .unchanged = scaling { return row }
+        if let bounds { return graph(.minimum, graph(.maximum, row, bounds.least), bounds.most) }
         if case .columns(let curves) = scaling {
             return curves.decoded(whitening?.restored(row, &graph) ?? row, sigmaData: sigmaData, &graph)
         }

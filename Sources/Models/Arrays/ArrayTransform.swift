@@ -115,6 +115,11 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         if case .quantiles(let quantiles) = scaling, quantiles.drawsLayers { quantiles } else { nil }
     }
 
+    /// What unchanged values are clipped to; nil for other transforms.
+    package var bounds: (least: Float, most: Float)? {
+        if case .unchanged(let levels) = scaling { (levels.least, levels.most) } else { nil }
+    }
+
     /// The width for values of such sizes, before the transform is known.
     package static func width(_ kind: Kind, sizes: [Int], parts: [Int]) -> Int {
         sizes.reduce(1, *) + (kind.dividesEnergy ? 1 + parts.count : 0)
@@ -314,7 +319,7 @@ extension ArrayTransform {
     }
 
     func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
-        if case .unchanged = scaling { return row.map(Double.init) }
+        if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
         let cells =
             if case .columns(let curves) = scaling {
                 curves.decoded(row, sigmaData: sigmaData)

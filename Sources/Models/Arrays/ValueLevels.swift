@@ -2,12 +2,14 @@ import DMDDiffusion
 
 /// The range and the resolution of values that no transform changes.
 ///
-/// A network never hits a bound or a grey level exactly, and a discriminator would look at nothing else. So observables see
-/// clipped and rounded values.
+/// A network never hits a bound or a grey level exactly, and a discriminator would look at nothing else. So samples are clipped,
+/// and observables also round them.
 package struct ValueLevels: Sendable, Equatable, Codable {
-    private let least: Float, most: Float, deviation: Float
-    /// The distance between levels; 0 unless the values lie on a grid.
-    private let step: Float
+    /// An end is a bound if many values lie on it, as on black in pictures. Otherwise it is beyond all.
+    let least: Float, most: Float
+    private let deviation: Float
+    /// One level, and the distance between levels: 0 unless the values lie on a grid.
+    private let origin: Float, step: Float
 
     init(_ all: [Double]) {
         let limit = Double(Float.greatestFiniteMagnitude) / 2
@@ -16,16 +18,24 @@ package struct ValueLevels: Sendable, Equatable, Codable {
         let (gaps, span) = (zip(levels.dropFirst(), levels).map(-).sorted(), levels[levels.count - 1] - levels[0])
         let gap = gaps.isEmpty ? 1 : span / (span / gaps[gaps.count / 2]).rounded()
         let isGrid = levels.allSatisfy { abs(($0 - levels[0]).remainder(dividingBy: gap)) < 0.1 * gap }
-        (least, most, step) = (Float(levels[0]), Float(levels[0] + span), isGrid ? Float(gap) : 0)
+        func bound(_ end: Double) -> Float? {
+            values.count { $0 == end } > max(10, values.count / 1000) ? Float(end) : nil
+        }
+        least = bound(levels[0]) ?? -3e38
+        most = bound(levels[levels.count - 1]) ?? 3e38
+        (origin, step) = (Float(levels[0]), isGrid ? Float(gap) : 0)
         deviation = max(
             1e-20, Float((values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(values.count)).squareRoot()))
     }
 
+    func clipped(_ row: [Float]) -> [Float] { row.map { min(max($0, least), most) } }
+
     /// The values in units of their deviation. The gradient passes the rounding.
     @Sendable func observe(_ row: [Float]) -> Observation {
-        let clipped = row.map { min(most, max(least, $0)) }
-        return Observation(clipped.map { (step > 0 ? least + step * (($0 - least) / step).rounded() : $0) / deviation })
-        { slopes in
+        let clipped = clipped(row)
+        return Observation(
+            clipped.map { (step > 0 ? origin + step * (($0 - origin) / step).rounded() : $0) / deviation }
+        ) { slopes in
             row.indices.map { row[$0] == clipped[$0] ? slopes[$0] / deviation : 0 }
         }
     }

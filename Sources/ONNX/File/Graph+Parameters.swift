@@ -30,9 +30,10 @@ extension Graph {
                 "it has no \(part), which network.frozen names; it has \(initializers.map(\.name).listed(most: 5))")
         }
         let shaping = shapingValues
+        // Other exporters than PyTorch also store the scalars of formulas as initializers.
         let trained = initializers.filter { array in
             !array.type.isWhole && shaping.contains(array.name) && !frozen.contains { has($0, array.name) }
-                && array.count > (kinds.isEmpty ? 1 : 0) && (kinds.isEmpty || kinds[array.name] == "PARAMETER")
+                && array.count > (producer == "pytorch" ? 0 : 1) && (kinds.isEmpty || kinds[array.name] == "PARAMETER")
         }
         if let wide = trained.first(where: { $0.type != .float32 }) {
             throw ONNXError.badExport("\(wide.name) is float64")

@@ -38,6 +38,7 @@ package struct GraphPort: Sendable, Equatable {
 /// What an ONNX file has for its first output. The numbers of the fields are those of `onnx.proto`.
 struct Graph: Sendable {
     let operatorSet: Int
+    var producer: String
     var inputs: [GraphPort], output: GraphPort
     var nodes: [Node]
     /// In the order of their first use.
@@ -92,7 +93,7 @@ struct Graph: Sendable {
         try require(
             [1, 5, 11].allSatisfy { graph.data($0).count <= Limit.nodes },
             "it is beyond the limit of \(NumberText.count(Limit.nodes)) nodes")
-        (operatorSet, output) = (set, try GraphPort(Message(result)))
+        (operatorSet, producer, output) = (set, model.text(2), try GraphPort(Message(result)))
 
         var (needed, used, constantCount) = (Set([output.name]), [Node](), 0)
         for data in graph.data(1).reversed() {
@@ -137,7 +138,7 @@ struct Graph: Sendable {
         graph.add(16, entry: Self.signatureKey, listedParameters.map { "PARAMETER target='\($0)'\n" }.joined())
         operators.add(2, operatorSet)
         model.add(1, operatorSet > 18 ? 10 : 8)
-        model.add(2, "swift-dmd2")
+        model.add(2, producer)
         model.add(6, about)
         model.add(7, graph)
         model.add(8, operators)

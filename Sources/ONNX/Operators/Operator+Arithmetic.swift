@@ -8,7 +8,9 @@ extension Operator {
         "Softplus": unary(.softplus), "Mish": unary(.mish), "Abs": unary(.absolute), "Floor": unary(.floor),
         "Add": chain(.add), "Sum": chain(.add), "Sub": chain(.subtract), "Mul": chain(.multiply), "Pow": chain(.power),
         "Min": chain(.minimum), "Max": chain(.maximum), "And": chain(.minimum), "Or": chain(.maximum),
-        "Div": { n, b in try b.cast(b.map(.divide, n[0].typed(.float64), n[1]), to: n[0].type) },
+        "Div": { n, b in
+            try b.cast(b.map(.divide, n[0].type.isWhole ? n[0].typed(.float64) : n[0], n[1]), to: n[0].type)
+        },
         "Mod": { n, b in
             let quotient = try b.map(.divide, n[0].typed(.float64), n[1])
             let whole = try n.node.integer("fmod") == 1 ? b.cast(quotient, to: .int64) : b.map(.floor, quotient)
@@ -107,7 +109,6 @@ extension PlanBuilder {
         if type.isWhole, !x.type.isWhole {
             return try map(.multiply, map(.floor, map(.absolute, x)), sign(x)).typed(type)
         }
-        origins[x.typed(type)] = origins[x]
         return try type == .float32 && buffers[x.buffer].numbers != nil ? map(.identity, x.typed(type)) : x.typed(type)
     }
 

@@ -100,6 +100,10 @@ extension RunConfiguration {
             ConfigurationRelation("distil.pairHeunSteps", ["teacher.sampler"]) {
                 stepsProblem($0, $0.distil.pairHeunSteps)
             },
+            ConfigurationRelation("network.directStudent", ["imitate.steps"]) {
+                $0.network.directStudent && $0.imitate.steps == 0
+                    ? "needs imitate.steps, in which the student learns that" : nil
+            },
             ConfigurationRelation("distil.loraRank", ["network.type"], adapterProblem),
             ConfigurationRelation(
                 "distil.regressionDistance", ["distil.regressionWeight", "data.source", "network.textChannels"]

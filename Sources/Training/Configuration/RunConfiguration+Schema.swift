@@ -126,6 +126,10 @@ extension RunConfiguration {
                 + "the velocity towards the noise, reverseFlow towards the data; x0; denoiser = x0 from x0 + sigma eps and sigma"
         ),
         ConfigurationKey(
+            "network.directStudent", \.network.directStudent, .any,
+            "true = the student of a given network learns to return its sample itself, not noise or a velocity",
+            binding: .stage(.imitate), before: "false"),
+        ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
             "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
                 + "interpolation (flow). Parameters may follow, as in flow shift=3: sigmaMin, sigmaMax, rho for karras; "

@@ -1,5 +1,5 @@
 import DMDCoordination
-import DMDDatasets
+package import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
@@ -32,7 +32,11 @@ struct ConventionCheck {
                 "the teacher's output for one example depends on the others of its batch",
                 "export it after model.eval(), with the batch first in every input")
         }
-        let (own, real, drawn) = (score(stated, data), PixelSpread(data.pixels), PixelSpread(samples.elements))
+        let some = data.examples((0..<data.count).spread(atMost: 2 * count))
+        let (own, real) = (
+            score(stated, data), PixelSpread(some.batch.condition.hasDetails ? some.pixels : data.pixels)
+        )
+        let drawn = PixelSpread(samples(for: some.batch.condition).elements)
         let factor = (drawn.variance / real.variance).squareRoot()
         let areAlike =
             (0.6...1.65).contains(factor)
@@ -75,10 +79,8 @@ struct ConventionCheck {
     }
 
     /// Their levels do not depend on the scale of the data.
-    private var samples: Tensor {
-        let (denoiser, condition) = (
-            teacher.denoiser, data.examples((0..<data.count).spread(atMost: 2 * count)).batch.condition
-        )
+    private func samples(for condition: Condition) -> Tensor {
+        let denoiser = teacher.denoiser
         let top = denoiser.schedule.samplingSigmas(2)[0]
         let first = stated.prediction == .denoiser ? top : min(top, 40)
         let sigmas = Set((0..<12).map { denoiser.known(first * pow(1e-3, Float($0) / 11)) }).sorted(by: >)
@@ -155,6 +157,20 @@ extension RunConfiguration {
             ).finding
         } catch {
             return Finding(.skipped, "teacher", "the teacher could not be tried: \(error)")
+        }
+    }
+
+    /// What a teacher misses of some examples under strong noise. This is about what their conditions leave open.
+    package func teacherErrors(on examples: any ExampleSource) throws -> [[Float]] {
+        let denoiser = Denoiser(network)
+        let weights = try StoredTeacher(self, denoiser: denoiser).weights
+        let sigma = [denoiser.known(Float((network.prediction == .epsilon ? 5 : 20) * network.sigmaData))]
+        return try (0..<examples.count).spread(atMost: 64).map { index in
+            let (x, condition) = try examples.examples([index]).batch
+            let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(x.shape, step: 0, firstSample: index)
+            let denoised = denoiser(
+                noised(Variable(x), sigma: sigma, noise: noise), sigma: sigma, condition: condition, .frozen(weights))
+            return zip(x.elements, denoised.value.elements).map(-)
         }
     }
 

@@ -12,7 +12,7 @@ package struct ONNXStudent {
     private let export: WeightsExport, configuration: RunConfiguration
     private let network: ONNXNetwork, weights: NetworkWeights
     private let sampler: StudentSampler
-    private let calls: [StudentCall]
+    private var calls: [StudentCall]
 
     /// Traps: if the run has another teacher.
     package init(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
@@ -22,12 +22,15 @@ package struct ONNXStudent {
             export, configuration, network, try export.network(network.layout)
         )
         sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
-        let c = denoiser.preconditioning
+        let c = denoiser.ofStudent.preconditioning
         calls = sampler.sigmas.enumerated().map { call, sigma in
             StudentCall(
                 noise: call == 0 ? c.start(sigma) : sigma, input: c.input(sigma),
                 time: network.input(forTime: c.conditioning(sigma)),
                 skip: c.skip(sigma), output: c.output(sigma))
+        }
+        if let bounds = export.description.transform?.bounds {
+            (calls[calls.count - 1].least, calls[calls.count - 1].most) = bounds
         }
     }
 
@@ -59,7 +62,9 @@ package struct ONNXStudent {
             RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
                 .normal(Denoiser(configuration.network).shape(count), step: 0, firstSample: 0)
         }
-        let examples = sampler.sample(weights, condition: Condition(labels: labels, numbers: numbers)) { noises[$0] }
+        let drawn = sampler.sample(weights, condition: Condition(labels: labels, numbers: numbers)) { noises[$0] }
+        let last = calls[calls.count - 1]
+        let examples = Tensor(drawn.elements.map { min(max($0, last.least), last.most) }, drawn.shape)
         func channelsFirst(_ x: Tensor) -> Tensor {
             reorderAxes(Variable(x), [2, 0, 1]).value.reshaped(Shape([count] + network.noisy.sizes))
         }

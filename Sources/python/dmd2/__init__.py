@@ -86,7 +86,9 @@ class Student:
     def load_into(self, model: Module) -> list[dict[str, float]]:
         """Replaces the teacher's weights in `model` by the student's, and returns the numbers of its calls.
 
-        With y = 0 before the first:  x = y + noise * randn;  y = skip * x + output * model(input * x, time, ...)
+        With y = 0 before the first call:
+            x = y + noise * randn
+            y = (skip * x + output * model(input * x, time, *conditions)).clamp(least, most)
         """
         from safetensors import safe_open
 
