@@ -24,9 +24,9 @@ import Testing
         #expect(Shape(2, 1) != Shape(2))
     }
 
-    @Test("Five extents, a negative one, and an axis beyond the rank trap")
+    @Test("Nine extents, a negative one, and an axis beyond the rank trap")
     func badShapes() async {
-        await #expect(processExitsWith: .failure) { _ = Shape(1, 2, 3, 4, 5) }
+        await #expect(processExitsWith: .failure) { _ = Shape(1, 1, 1, 1, 1, 1, 1, 1, 1) }
         await #expect(processExitsWith: .failure) { _ = Shape(2, -1) }
         await #expect(processExitsWith: .failure) { _ = Shape(2, 3)[2] }
     }

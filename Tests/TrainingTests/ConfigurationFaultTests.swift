@@ -158,10 +158,13 @@ struct ConfigurationFaultTests {
             ("distil: {studentInput: real}", "\"real\" is not backwardSimulation or noisedData"),
             ("network: {channelMultipliers: }", "nothing is not a list of whole numbers; use [1, 4]"),
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
-            ("network: {prediction: noise}", "\"noise\" is not a prediction (edm, epsilon, v, flow); use edm"),
             (
-                "network: {noiseSchedule: cosine}",
-                "\"cosine\" is not a noise schedule (karras, stableDiffusion, ddpm, flow)"
+                "network: {prediction: noise}",
+                "\"noise\" is not a prediction (edm, epsilon, v, flow, reverseFlow, x0, denoiser); use edm"
+            ),
+            (
+                "network: {noiseSchedule: sigmoid}",
+                "\"sigmoid\" is not a noise schedule (karras, stableDiffusion, ddpm, cosine, flow)"
             ),
             ("network: {conditional: 1}", "\"1\" is not true or false; use true"),
             ("network: {type: unet}", "\"unet\" is not a known network (adm, ddpmpp, ncsnpp, mlp"),

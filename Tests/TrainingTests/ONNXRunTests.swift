@@ -65,8 +65,9 @@ struct ONNXRunTests {
     func equalBits(name: String) throws {
         try write(#require(Self.inputs[name]), teacher: name)
         let runs = [TemporaryRun(), TemporaryRun()]
-        let whole = try runAllStages(configuration(runs[0]))
-        _ = try runAllStages(configuration(runs[1]), ranks: 2, upTo: .imitate)
+        let prediction = "network.prediction=" + (name == "tabular-mlp" ? "denoiser" : "v")
+        let whole = try runAllStages(configuration(runs[0], prediction))
+        _ = try runAllStages(configuration(runs[1], prediction), ranks: 2, upTo: .imitate)
         try AtomicFile.remove(model)
         #expect(
             try runAllStages(RunConfiguration.load(path: runs[1].folder).bindingTeacherFile(), ranks: 4) == whole
