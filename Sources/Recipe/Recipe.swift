@@ -83,9 +83,7 @@ package struct Recipe {
             }
             run.precision = Rules.precision(of: run.network, weightCount: weightCount)
         }
-        let open =
-            try run.teacher.isONNX && run.network.numberCount > 0 ? Spectrum(of: run.teacherErrors(on: examples)) : nil
-        apply { Rules.setNoiseLevels(&$0, spectrum, open: open, calls: calls) }
+        apply { Rules.setNoiseLevels(&$0, spectrum, calls: calls) }
         apply { Rules.setRates(&$0, weightCount: weightCount) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 

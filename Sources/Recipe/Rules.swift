@@ -170,15 +170,8 @@ package enum Rules {
 
     /// Noise levels span from well below the data's deviation to well above their strongest pattern. Rare events can be stronger
     /// than any principal component, so the span is wide even for data without one.
-    ///
-    /// `open` is the spectrum of what the conditions leave open. It takes the place of the data's if they decide most of an example.
-    package static func setNoiseLevels(
-        _ run: inout RunConfiguration, _ whole: Spectrum, open: Spectrum? = nil, calls: Int
-    ) {
-        let open = open.flatMap { (1e-6..<0.3).contains($0.deviation / whole.deviation) ? $0 : nil }
-        let (spectrum, deviation, schedule) = (
-            open ?? whole, open?.deviation ?? run.network.sigmaData, run.network.noiseSchedule
-        )
+    package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
+        let (deviation, schedule) = (run.network.sigmaData, run.network.noiseSchedule)
         // An error in predicted noise enters the image times sigma.
         let highestStart: Double = run.network.prediction == .epsilon ? 5 : 80
         let (low, high) = (0.06 * deviation, max(3 * min(spectrum.leadingDeviation, highestStart), 16 * deviation))

@@ -98,16 +98,13 @@ struct RulesTests {
         #expect((1...1000).contains(run.distil.ganMaxIndex))
     }
 
-    @Test("Noise levels follow what conditions leave open, and only one call of a map is direct", arguments: [1, 2])
+    @Test("The student of an ONNX teacher calls it at its steps, and is direct if it has one call", arguments: [1, 2])
     func noiseLevelsOfOwnNetwork(calls: Int) {
         var run = RunConfiguration(name: "")
-        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .flow, noiseSchedule: .flow)
-        let starts = [0.05, 0.8, .nan].map { share in
-            let open = Spectrum(deviation: share, leadingDeviation: 10 * share)
-            Rules.setNoiseLevels(&run, Spectrum(deviation: 1, leadingDeviation: 30), open: open, calls: calls)
-            return run.distil.studentSigmas[0]
-        }
-        #expect(starts == [1, 60, 60] && run.network.directStudent == (calls == 1))
+        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .epsilon, noiseSchedule: .ddpm)
+        Rules.setNoiseLevels(&run, Spectrum(deviation: 1, leadingDeviation: 30), calls: calls)
+        let sigmas = run.distil.studentSigmas.map { Float($0) }
+        #expect(sigmas == sigmas.map(run.network.noiseSchedule.nearest) && run.network.directStudent == (calls == 1))
     }
 
     @Test("A student of several calls has half the rate, and its critic the same")

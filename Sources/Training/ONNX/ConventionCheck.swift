@@ -1,5 +1,5 @@
 import DMDCoordination
-package import DMDDatasets
+import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
@@ -157,20 +157,6 @@ extension RunConfiguration {
             ).finding
         } catch {
             return Finding(.skipped, "teacher", "the teacher could not be tried: \(error)")
-        }
-    }
-
-    /// What a teacher misses of some examples under strong noise. This is about what their conditions leave open.
-    package func teacherErrors(on examples: any ExampleSource) throws -> [[Float]] {
-        let denoiser = Denoiser(network)
-        let weights = try StoredTeacher(self, denoiser: denoiser).weights
-        let sigma = [denoiser.known(Float((network.prediction == .epsilon ? 5 : 20) * network.sigmaData))]
-        return try (0..<examples.count).spread(atMost: 64).map { index in
-            let (x, condition) = try examples.examples([index]).batch
-            let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(x.shape, step: 0, firstSample: index)
-            let denoised = denoiser(
-                noised(Variable(x), sigma: sigma, noise: noise), sigma: sigma, condition: condition, .frozen(weights))
-            return zip(x.elements, denoised.value.elements).map(-)
         }
     }
 

@@ -40,14 +40,14 @@ class Error(RuntimeError):
 
 
 class Student:
-    """The result of `distil`. `Student(folder)` opens it again, or any other run."""
+    """The result of `distil`. `Student(folder)` opens it again, or any other run. Commands take its `run`."""
 
     def __init__(self, folder: str | os.PathLike[str]) -> None:
-        self.folder = Path(folder).absolute()
-        self.run = self.folder / "run" if (self.folder / "run").is_dir() else self.folder
+        place = Path(folder).absolute()
+        self.run = place / "run" if (place / "run").is_dir() else place
 
     def __repr__(self) -> str:
-        return f"dmd2.Student({str(self.folder)!r})"
+        return f"dmd2.Student({str(self.run)!r})"
 
     @property
     def evaluation(self) -> dict[str, Any]:
@@ -62,7 +62,7 @@ class Student:
         `conditions` are as in `distil`, with a row for each example. By default they are those of some of the data.
         The same `seed` gives the same examples.
         """
-        is_frame = (self.folder / "data.csv").exists()
+        is_frame = self.run.name == "run" and self.run.with_name("data.csv").exists()
         with tempfile.TemporaryDirectory() as temporary:
             output = Path(temporary, "samples.csv" if is_frame else "samples.npz")
             options = [f"--seed={seed}", f"--output={output}", *["--teacher"] * teacher]
