@@ -9,7 +9,11 @@ package struct DealerSocket: ~Copyable {
 
     /// Starts connecting to the endpoint. Without keys, it must be on this machine. With keys, this socket speaks only
     /// to a coordinator with the right key, and a coordinator answers only if it knows ours.
-    package init(_ context: Context, connectingTo endpoint: Endpoint, keys: ClientKeys? = nil) throws(MessagingError) {
+    ///
+    /// With `keepsMessages`, messages wait for a connection, and those that have arrived outlast it. Otherwise ZeroMQ drops both.
+    package init(
+        _ context: Context, connectingTo endpoint: Endpoint, keys: ClientKeys? = nil, keepsMessages: Bool = false
+    ) throws(MessagingError) {
         guard keys != nil || endpoint.isLoopback else { throw .notLoopback(endpoint.description) }
         let socket = try Socket.configured(context, type: ZMQ_DEALER)
         if let keys {
@@ -17,7 +21,11 @@ package struct DealerSocket: ~Copyable {
             try socket.set(ZMQ_CURVE_PUBLICKEY, to: keys.publicHalf)
             try socket.set(ZMQ_CURVE_SECRETKEY, to: keys.secretHalf)
         }
-        try socket.set(ZMQ_IMMEDIATE, to: 1)  // default: messages queue up for a peer that is not there
+        if keepsMessages {
+            try socket.set(ZMQ_LINGER, to: 0)  // a request that was given up must not arrive later
+        } else {
+            try socket.set(ZMQ_IMMEDIATE, to: 1)
+        }
         try socket.connect(endpoint)
         self.socket = socket
     }
@@ -57,7 +65,8 @@ package struct ControlClient: ~Copyable {
     /// Starts connecting to a coordinator's endpoint, as its `coordinator.json` states it; with keys, if it has any.
     package init(connectingTo endpoint: String, keys: ClientKeys? = nil) throws(MessagingError) {
         let endpoint = try Endpoint(endpoint)
-        dealer = try DealerSocket(Context(), connectingTo: endpoint, keys: keys)
+        // A coordinator may end right after its answer.
+        dealer = try DealerSocket(Context(), connectingTo: endpoint, keys: keys, keepsMessages: true)
         self.endpoint = endpoint
     }
 

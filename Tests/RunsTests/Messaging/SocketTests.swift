@@ -24,6 +24,18 @@ private struct Note: Codable, Sendable, Equatable {
         #expect(try dealer.receive(Note.self, timeoutMilliseconds: 2000) == Note(text: "welcome"))
     }
 
+    @Test("A socket that keeps messages reads the answer of a router that has ended since")
+    func lastAnswer() throws {
+        let router = try RouterSocket(Context(), bindingTo: anyPort)
+        let dealer = try DealerSocket(Context(), connectingTo: router.endpoint, keepsMessages: true)
+        #expect(try dealer.send(Note(text: "stop"), timeoutMilliseconds: 20_000))
+        let delivery = try #require(try router.receive(Note.self, timeoutMilliseconds: 20_000))
+        #expect(try router.send(Note(text: "stopping"), to: delivery.peer))
+        _ = consume router
+        usleep(200_000)
+        #expect(try dealer.receive(Note.self, timeoutMilliseconds: 20_000) == Note(text: "stopping"))
+    }
+
     @Test("The endpoint of port * names the port that was taken")
     func boundPort() throws {
         let router = try RouterSocket(Context(), bindingTo: anyPort)
