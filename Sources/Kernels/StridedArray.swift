@@ -20,11 +20,15 @@ package struct StridedArray {
         kernel(.strided, byteCount: 4 * (strides.storedCount + a.strides.storedCount + b.strides.storedCount)) {
             write(function.value(a.read($0), b.read($0)), update, $0)
         } computed: {
-            switch function {
-            case .identity: run(update, a, a, a) { a, _, _ in a }
-            case .add: run(update, a, b, b) { a, b, _ in a + b }
-            case .multiply: run(update, a, b, b) { a, b, _ in a * b }
-            default: run(update, a, b, b) { a, b, _ in function.value(a, b) }
+            forEachBlock(a, b, b) { block in
+                switch function {
+                case .identity: Self.run(update, block) { a, _, _ in a }
+                case .add: Self.run(update, block) { a, b, _ in a + b }
+                case .subtract: Self.run(update, block) { a, b, _ in a - b }
+                case .multiply: Self.run(update, block) { a, b, _ in a * b }
+                case .divide: Self.run(update, block) { a, b, _ in a / b }
+                default: Self.run(update, block) { a, b, _ in function.value(a, b) }
+                }
             }
         }
     }
@@ -41,43 +45,57 @@ package struct StridedArray {
         kernel(.stridedBackward, byteCount: 4 * (strides.storedCount + 2 * strides.count)) {
             write(gradient.read($0) * function.slope(operand, a.read($0), b.read($0)), update, $0)
         } computed: {
-            run(update, a, b, gradient) { $2 * function.slope(operand, $0, $1) }
+            forEachBlock(a, b, gradient) { block in Self.run(update, block) { $2 * function.slope(operand, $0, $1) } }
         }
     }
 
-    @inline(always)
-    private func run(_ update: Update, _ a: Self, _ b: Self, _ c: Self, _ value: (Lanes, Lanes, Lanes) -> Lanes) {
+    /// The last two axes of a target and three operands.
+    private struct Block {
+        let target, a, b, c: UnsafeMutablePointer<Float>
+        let rows, length: Int
+        let along, down: SIMD4<Int>
+    }
+
+    private func forEachBlock(_ a: Self, _ b: Self, _ c: Self, _ body: (Block) -> Void) {
         let blocks = Blocks([strides, a.strides, b.strides, c.strides])
-        let (along, down, starts) = (
-            blocks.steps(fromLast: 0), blocks.steps(fromLast: 1), (start, a.start, b.start, c.start)
-        )
-        let neutral = Lanes(repeating: update == .maximum ? -.infinity : 0)
+        let (along, down) = (blocks.steps(fromLast: 0), blocks.steps(fromLast: 1))
         blocks.visit { first, rows, length in
-            var (target, a, b, c) = (starts.0 + first[0], starts.1 + first[1], starts.2 + first[2], starts.3 + first[3])
-            let (step, stepA, stepB, stepC) = (along[0], along[1], along[2], along[3])
-            for _ in 0..<rows {
-                var (total, done) = (neutral, 0)
-                while done < length {
-                    let (place, count) = (target + done &* step, min(16, length &- done))
-                    let new = value(
-                        Self.load(a + done &* stepA, stepA, count), Self.load(b + done &* stepB, stepB, count),
-                        Self.load(c + done &* stepC, stepC, count))
-                    if update == .replace {
-                        Self.store(new, place, step, count)
-                    } else if step == 0 {
-                        let lanes = Lanes(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
-                        total = Self.joined(
-                            update, total, lanes.ifBelow(new.constant(Float(count)), new, otherwise: neutral))
-                    } else {
-                        Self.store(Self.joined(update, Self.load(place, step, count), new), place, step, count)
-                    }
-                    done &+= 16
+            body(
+                Block(
+                    target: start + first[0], a: a.start + first[1], b: b.start + first[2], c: c.start + first[3],
+                    rows: rows, length: length, along: along, down: down))
+        }
+    }
+
+    /// No closure here may capture `value`: the compiler would call it for each vector instead of inlining it.
+    @inline(always)
+    private static func run(_ update: Update, _ block: Block, _ value: (Lanes, Lanes, Lanes) -> Lanes) {
+        let (length, along, down) = (block.length, block.along, block.down)
+        let neutral = Lanes(repeating: update == .maximum ? -.infinity : 0)
+        var (target, a, b, c) = (block.target, block.a, block.b, block.c)
+        let (step, stepA, stepB, stepC) = (along[0], along[1], along[2], along[3])
+        for _ in 0..<block.rows {
+            var (total, done) = (neutral, 0)
+            while done < length {
+                let (place, count) = (target + done &* step, min(16, length &- done))
+                let new = value(
+                    Self.load(a + done &* stepA, stepA, count), Self.load(b + done &* stepB, stepB, count),
+                    Self.load(c + done &* stepC, stepC, count))
+                if update == .replace {
+                    Self.store(new, place, step, count)
+                } else if step == 0 {
+                    let lanes = Lanes(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
+                    total = Self.joined(
+                        update, total, lanes.ifBelow(new.constant(Float(count)), new, otherwise: neutral))
+                } else {
+                    Self.store(Self.joined(update, Self.load(place, step, count), new), place, step, count)
                 }
-                if update != .replace, step == 0 {
-                    target.pointee = Self.joined(update, target.pointee, lanesOf: total)
-                }
-                (target, a, b, c) = (target + down[0], a + down[1], b + down[2], c + down[3])
+                done &+= 16
             }
+            if update != .replace, step == 0 {
+                target.pointee = Self.joined(update, target.pointee, lanesOf: total)
+            }
+            (target, a, b, c) = (target + down[0], a + down[1], b + down[2], c + down[3])
         }
     }
 
