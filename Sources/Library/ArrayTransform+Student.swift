@@ -1,5 +1,5 @@
 package import DMDDiffusion
-import DMDFiles
+package import DMDFiles
 package import DMDModels
 import DMDTensors
 
@@ -40,25 +40,30 @@ extension ArrayTransform {
     }
 
     /// The conditions that somebody has typed: numbers, and for a class its word. Throws: if one is neither.
-    package func conditions(named rows: [[String]]) throws(DMDError) -> [[Double]] {
-        let limits = conditionLimits
-        return try rows.map { texts throws(DMDError) in try conditions(named: texts, limits) }
+    package func conditions(named texts: [String]) throws(DMDError) -> [Double] {
+        guard texts.count == conditionCount else { throw wrongCount }
+        return try zip(texts, conditionLimits).map { text, limits throws(DMDError) in try number(named: text, limits) }
     }
 
-    private func conditions(named texts: [String], _ conditionLimits: [ConditionLimits]) throws(DMDError) -> [Double] {
-        guard texts.count == conditionCount else { throw wrongCount }
-        var row: [Double] = []
-        for (limits, typed) in zip(conditionLimits, texts) {
-            let text =
-                limits.words?.contains(typed) == true ? typed : String(typed.trimmingPrefix(while: \.isWhitespace))
-            guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? Double(text) else {
-                throw .argument(
-                    "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \(conditionLimits.map(\.text).joined(separator: "; then "))"
-                )
-            }
-            row.append(number)
+    /// Conditions of a file with these fields. Its classes get the numbers of the data's. Throws: if one is unknown.
+    package func conditions(_ rows: [[Double]], of fields: [Field]) throws(DMDError) -> [[Double]] {
+        guard fields.width == conditionCount else { throw wrongCount }
+        var rows = rows
+        for (place, (column, limits)) in zip(fields.columns, conditionLimits).enumerated() {
+            guard let words = column.field.words else { continue }
+            for row in rows.indices { rows[row][place] = try number(named: words[Int(rows[row][place])], limits) }
         }
-        return row
+        return rows
+    }
+
+    private func number(named typed: String, _ limits: ConditionLimits) throws(DMDError) -> Double {
+        let text = limits.words?.contains(typed) == true ? typed : String(typed.trimmingPrefix(while: \.isWhitespace))
+        guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? Double(text) else {
+            throw .argument(
+                "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \((conditionCount > 10 ? [limits] : conditionLimits).map(\.text).joined(separator: "; then "))"
+            )
+        }
+        return number
     }
 
     /// Names the first condition that lies outside the range of the data; nil if there is none.

@@ -94,12 +94,12 @@ struct ArrayRunTests {
         let (values, conditions) = (rows.flatMap(\.values), rows.map(\.conditions))
         #expect(conditions.allSatisfy { (1...50).contains($0[0]) } && values.allSatisfy { $0 >= 0 && $0.isFinite })
 
-        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [["7"]], seed: 5)
+        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [[7]], seed: 5)
         try chosen.write(to: data.folder + "/chosen.h5")
         let sevens = try ArrayData(path: data.folder + "/chosen.h5", values: ["events"], conditions: ["energies"])
         #expect(try sevens.rows(0..<3).map(\.conditions) == [[7], [7], [7]])
         #expect(throws: DMDError.self) {
-            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [["7", "8"]], seed: 5)
+            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [[7, 8]], seed: 5)
         }
 
         // The exported file alone makes the same examples.
@@ -178,7 +178,7 @@ struct ArrayRunTests {
         let teacher = try WeightsExport(checkpoint, role: .teacher, values: nil, configuration: configuration)
         let samples = try SampledArrays(
             RunSampler(teacher, configuration: configuration), configuration: configuration, count: 20,
-            conditions: [["5000"]],
+            conditions: [[5000]],
             seed: 5)
         #expect(samples.networkCalls == 2 * configuration.evaluate.teacherHeunSteps - 1)
         try samples.write(to: data.folder + "/made.h5")

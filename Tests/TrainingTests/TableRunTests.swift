@@ -67,7 +67,8 @@ private struct FileRun {
     func samples(_ name: String, count: Int = 300, conditions: [String]? = nil) throws -> ArrayData {
         let sampler = try RunSampler(export(), configuration: configuration)
         try SampledArrays(
-            sampler, configuration: configuration, count: count, conditions: conditions.map { [$0] }, seed: 1
+            sampler, configuration: configuration, count: count,
+            conditions: conditions.map { [try ArrayKind(configuration).conditions(typed: $0)] }, seed: 1
         ).write(
             to: path(name))
         return try ArrayData(

@@ -244,11 +244,10 @@ struct SampleCommand: ParsableCommand {
         let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
         try configuration.checkIsNoInput(output)
         ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
-        let given = try conditions.map { list in
-            let path = list.values.joined(separator: ",")
-            return TableFile.canWrite(path) ? try kind.conditions(inFile: path) : [list.values]
-        }
-        let count = images ?? (given?.first == conditions?.values ? nil : given?.count) ?? 1000
+        let file = conditions.map { $0.values.joined(separator: ",") }.flatMap { TableFile.canWrite($0) ? $0 : nil }
+        let rows = try file.map(kind.conditions(inFile:))
+        let given = try rows ?? conditions.map { [try kind.conditions(typed: $0.values)] }
+        let count = images ?? rows?.count ?? 1000
         var display = StepsDisplay()
         let samples = try SampledArrays(
             sampler(folder, configuration), configuration: configuration, count: count, conditions: given,

@@ -13,18 +13,16 @@ package struct SampledArrays {
     package let doubt: String?
     private let table: TableFile
 
-    /// Makes examples. They have the given conditions in turn: numbers, or words of classes. If there are none, they have those of
-    /// some of the data.
+    /// Makes examples. They have the given conditions in turn, or else those of some of the data.
     ///
     /// Throws: if the run has not prepared its data, if its files cannot be read, if the conditions do not fit, or if an example is
     /// not finite.
     package init(
-        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions texts: [[String]]? = nil,
+        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions given: [[Double]]? = nil,
         seed: UInt64, report: (Int) -> Void = { _ in }
     ) throws {
         let kind = ArrayKind(configuration)
         let transform = try kind.transform() ?? kind.savedTransform()
-        let given = try texts.map(transform.conditions(named:))
         let conditions =
             try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
             ?? kind.someConditions(count: count, seed: seed)
@@ -77,12 +75,33 @@ package struct SampledArrays {
 }
 
 extension ArrayKind {
-    /// The rows of a file that has the conditions under their names in the data, as people would type them.
-    package func conditions(inFile path: String) throws -> [[String]] {
-        let wanted = fields(of: try savedTransform()).conditions
+    /// Numbers, and words of classes.
+    package func conditions(typed texts: [String]) throws -> [Double] {
+        try (transform() ?? savedTransform()).conditions(named: texts)
+    }
+
+    /// The rows of a file that has the conditions under their names in the data. Arrays have the data's axes, or are flat.
+    package func conditions(inFile path: String) throws -> [[Double]] {
+        let transform = try transform() ?? savedTransform()
+        let wanted = fields(of: transform).conditions
         let arrays = try ArrayData(path: path, values: path.hasSuffix(".npy") ? [] : wanted.map(\.name), conditions: [])
-        let words = arrays.valueFields.columns.map(\.field.words)
-        return try arrays.rows(0..<arrays.count).map { zip(words, $0.values).map { $0?[Int($1)] ?? "\($1)" } }
+        let expected =
+            arrays.valueFields.count == wanted.count ? wanted : [Field(name: "conditions", sizes: [wanted.width])]
+        for (found, own) in zip(arrays.valueFields, expected) where !wanted.isEmpty {
+            let (axes, name) = (found.sizes.filter { $0 > 1 }, own.name.onOneLine)
+            guard found.width == own.width, axes.count < 2 || axes == own.sizes.filter({ $0 > 1 }) else {
+                throw DatasetError.unusable(
+                    source: path,
+                    problem:
+                        "an example has \(name) \(found.sizes), but in the data \(own.sizes); give it those axes, after that of the examples"
+                )
+            }
+            if found.mask != nil {
+                throw DatasetError.unusable(
+                    source: path, problem: "\(name) has missing values; put numbers in their place")
+            }
+        }
+        return try transform.conditions(arrays.rows(0..<arrays.count).map(\.values), of: arrays.valueFields)
     }
 
     /// The extension of a file of samples that is like the data's.
