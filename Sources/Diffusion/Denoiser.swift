@@ -3,17 +3,32 @@ package import DMDTensors
 /// A backbone with its ``Preconditioning``: it returns the clean image of x0 + sigma eps.
 package struct Denoiser: Sendable {
     package let backbone: any Backbone
-    package let preconditioning: Preconditioning
+    package private(set) var preconditioning: Preconditioning
     /// Shape of one image: height, width, channels.
     package let imageShape: (height: Int, width: Int, channels: Int)
-    /// See ``Preconditioning/isDirect``.
+    /// See ``Preconditioning/directScale``.
     package var hasDirectStudent = false
+    package var baseline: Baseline?
+    /// Each call of the student is clipped to it, in training too. Otherwise the losses would pull a black pixel to exactly black
+    /// from both sides, and half of the student's error would stay visible.
+    package var studentRange: ClosedRange<Float>?
+
+    /// A first guess of the images of a condition, and their deviation about it. Samples start there, so they can start at a lower
+    /// noise level, and a direct student returns only the difference.
+    package struct Baseline: Sendable {
+        let deviation: Float
+        let images: @Sendable (Condition) -> Tensor
+
+        package init(deviation: Float, images: @escaping @Sendable (Condition) -> Tensor) {
+            (self.deviation, self.images) = (deviation, images)
+        }
+    }
 
     /// The same network as its student calls it.
     package var ofStudent: Denoiser {
-        var own = preconditioning
-        own.isDirect = hasDirectStudent
-        return Denoiser(backbone, own, imageShape: imageShape)
+        var student = self
+        if hasDirectStudent { student.preconditioning.directScale = baseline?.deviation ?? 1 }
+        return student
     }
 
     /// The weights it reads.
@@ -48,7 +63,12 @@ package struct Denoiser: Sendable {
         let output = compute("denoise", x, sigma, condition, weights) { x, embedding, weights in
             backbone(x, embedding, features: [], wantsOutput: true, weights)
         }
-        return blend(x, sigma.map(preconditioning.skip), output[0], sigma.map(preconditioning.output))
+        let images = blend(x, sigma.map(preconditioning.skip), output[0], sigma.map(preconditioning.output))
+        return preconditioning.directScale == nil ? images : addingBaseline(to: images, condition)
+    }
+
+    func addingBaseline(to x: Variable, _ condition: Condition, times factor: Float = 1) -> Variable {
+        baseline.map { add(x, scale(Variable($0.images(condition)), by: factor)) } ?? x
     }
 
     /// Features of the backbone for the same input.

@@ -49,9 +49,9 @@ package struct Preconditioning: Sendable, Equatable {
     package let schedule: NoiseSchedule
     /// Standard deviation of the images, in units of pixel value in -1...1.
     package let sigmaData: Float
-    /// True for a student that returns the image itself: c_skip is 0, and of c_out only the sign is left. One that predicts noise or
+    /// Set for a student that returns the image itself: c_skip is 0, and c_out has this size. One that predicts noise or
     /// a velocity must cancel its input exactly, and what it misses is grain in its samples.
-    package var isDirect = false
+    package var directScale: Float?
 
     package init(prediction: Prediction = .edm, schedule: NoiseSchedule = .karras, sigmaData: Float) {
         (self.prediction, self.schedule, self.sigmaData) = (prediction, schedule, sigmaData)
@@ -61,7 +61,7 @@ package struct Preconditioning: Sendable, Equatable {
 
     /// c_skip.
     package func skip(_ sigma: Float) -> Float {
-        if isDirect { return 0 }
+        if directScale != nil { return 0 }
         return switch prediction {
         case .edm: dataVariance / (sigma * sigma + dataVariance)
         case .epsilon: 1
@@ -73,7 +73,7 @@ package struct Preconditioning: Sendable, Equatable {
 
     /// c_out.
     package func output(_ sigma: Float) -> Float {
-        if isDirect { return [.epsilon, .v, .flow].contains(prediction) ? -1 : 1 }
+        if let directScale { return [.epsilon, .v, .flow].contains(prediction) ? -directScale : directScale }
         return switch prediction {
         case .edm: sigma * sigmaData / (sigma * sigma + dataVariance).squareRoot()
         case .epsilon: -sigma

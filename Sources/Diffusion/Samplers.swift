@@ -4,7 +4,7 @@ import Glibc
 /// Draws with a distilled student: one call of the network at each of its noise levels. Before each further call, the
 /// last images get new noise of the next level.
 ///
-/// Formula (Yin et al. 2024, section 4.4): x_0 = s_0 z (``Denoiser/start(_:sigma:)``); y_k = D(x_k; s_k); x_k+1 = y_k +
+/// Formula (Yin et al. 2024, section 4.4): x_0 = s_0 z (``startScale``); y_k = D(x_k; s_k); x_k+1 = y_k +
 /// s_k+1 e_k+1; the image is the last y. One level makes a one-step student.
 ///
 /// The caller gives the noise by its number: 0 is z, and k ≥ 1 is e_k. It has unit variance and the images' shape.
@@ -22,8 +22,11 @@ package struct StudentSampler: Sendable {
         precondition(
             !sigmas.isEmpty && zip(sigmas, sigmas.dropFirst()).allSatisfy { $0 > $1 },
             "StudentSampler: the noise levels \(sigmas) do not descend")
-        (self.denoiser, self.sigmas, self.guidance) = (denoiser.ofStudent, sigmas, guidance)
+        (self.denoiser, self.sigmas, self.guidance) = (denoiser.ofStudent, sigmas.map(denoiser.known), guidance)
     }
+
+    /// The factor of z in x_0, to which a baseline is added.
+    package var startScale: Float { denoiser.baseline == nil ? denoiser.preconditioning.start(sigmas[0]) : sigmas[0] }
 
     /// The network calls for one image.
     package var networkCalls: Int { sigmas.count * (guidance == 1 ? 1 : 2) }
@@ -43,7 +46,8 @@ package struct StudentSampler: Sendable {
         ofCall call: Int, _ student: NetworkWeights, condition: Condition, noise: (Int) -> Tensor,
         progress: () -> Void = {}
     ) -> Tensor {
-        var x = denoiser.start(noise(0), sigma: level(0, condition.count)).value
+        let start = scale(Variable(noise(0)), bySample: [Float](repeating: startScale, count: condition.count))
+        var x = denoiser.addingBaseline(to: start, condition).value
         for previous in 0..<call {
             let images = callAsFunction(x, call: previous, condition: condition, .frozen(student))
             x = noised(images.value, toCall: previous + 1, noise: noise(previous + 1))
@@ -54,8 +58,9 @@ package struct StudentSampler: Sendable {
 
     /// Makes one call as part of a computation, and returns its images. `x` must have the call's noise level.
     package func callAsFunction(_ x: Tensor, call: Int, condition: Condition, _ student: BoundWeights) -> Variable {
-        denoiser.guided(
+        let images = denoiser.guided(
             Variable(x), sigma: level(call, condition.count), condition: condition, scale: guidance, student)
+        return denoiser.studentRange.map { clipped(images, to: $0, leak: 0.02) } ?? images
     }
 
     /// Images noised to the level of a call.
@@ -171,7 +176,7 @@ package struct TrigFlowSampler: TeacherSampler {
             let euler = blend(y, path.each(1), first, path.each(step))
             y = next > 0 ? blend(y, path.each(1), add(first, path.slope(euler, next)), path.each(step / 2)) : euler
         }
-        return y.value
+        return path.noisy(y, 0).value
     }
 }
 
@@ -224,26 +229,30 @@ package struct MultistepSampler: TeacherSampler {
             y = blend(y, path.each(1), mean ?? slope, path.each(step))
             before = (slope, step)
         }
-        return y.value
+        return path.noisy(y, 0).value
     }
 }
 
-/// The path y = x cos θ of a teacher's samples, with θ = atan(s / sigmaData).
+/// The path y = x cos θ of a teacher's samples, with θ = atan(s / sigmaData). With a baseline, x is measured from it, and its
+/// deviation takes the place of sigmaData.
 private struct AnglePath {
     let denoiser: Denoiser, weights: NetworkWeights, condition: Condition, guidance: Float
 
-    var deviation: Double { Double(denoiser.preconditioning.sigmaData) }
+    var deviation: Double { Double(denoiser.baseline?.deviation ?? denoiser.preconditioning.sigmaData) }
     func each(_ value: Double) -> [Float] { [Float](repeating: Float(value), count: condition.count) }
     func angle(_ sigma: Float) -> Double { atan(Double(sigma) / deviation) }
     func start(_ noise: Tensor) -> Variable { scale(Variable(noise), bySample: each(deviation)) }
     /// x at a level.
-    func noisy(_ y: Variable, _ sigma: Float) -> Variable { scale(y, bySample: each(1 / cos(angle(sigma)))) }
+    func noisy(_ y: Variable, _ sigma: Float) -> Variable {
+        denoiser.addingBaseline(to: scale(y, bySample: each(1 / cos(angle(sigma)))), condition)
+    }
 
     /// dy/dθ = (y cos θ - D) / sin θ.
     func slope(_ y: Variable, _ sigma: Float) -> Variable {
         let denoised = denoiser.guided(
             noisy(y, sigma), sigma: each(Double(sigma)), condition: condition, scale: guidance, .frozen(weights))
-        return blend(y, each(1 / tan(angle(sigma))), denoised, each(-1 / sin(angle(sigma))))
+        let target = denoiser.addingBaseline(to: denoised, condition, times: -1)
+        return blend(y, each(1 / tan(angle(sigma))), target, each(-1 / sin(angle(sigma))))
     }
 }
 

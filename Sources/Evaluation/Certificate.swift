@@ -76,6 +76,14 @@ package struct Certificate: Codable, Sendable, Equatable {
             differences: differences + further)
     }
 
+    /// What would bring a student that is easily told from the data nearer to them; nil for others.
+    package func advice(besideTeacher teacher: Certificate?) -> String? {
+        guard let teacher = teacher?.separability, separability.lowest > Self.mostConclusiveAUC else { return nil }
+        return separability.lowest > teacher.highest
+            ? "The teacher is nearer to the data: give the student more time, or more calls."
+            : "The teacher is not clearly nearer to the data: more time can help the student, and so can a better teacher."
+    }
+
     /// The verdict, and then the differences. `noun` is what an example is called, such as "image".
     package func findings(on noun: String) -> [String] {
         if passes {

@@ -98,6 +98,20 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     }
     private var hasDirectStudent: Bool?
 
+    /// The least and the most that a call of the student returns; empty if it is not clipped.
+    package var studentRange: [Double] {
+        get { chosenStudentRange ?? [] }
+        set { chosenStudentRange = newValue.isEmpty ? nil : newValue }
+    }
+    private var chosenStudentRange: [Double]?
+
+    /// Where samples start, and what a direct student adds its output to.
+    package var baseline: Baseline {
+        get { chosenBaseline ?? Baseline() }
+        set { chosenBaseline = newValue == Baseline() ? nil : newValue }
+    }
+    private var chosenBaseline: Baseline?
+
     /// The noise levels it knows.
     package var noiseSchedule: NoiseSchedule
 

@@ -98,11 +98,11 @@ extension NetworkConfiguration {
     package var json: String { sortedJSON(self) }
 }
 
-private func sortedJSON(_ value: some Encodable) -> String {
+package func sortedJSON(_ value: some Encodable) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
     guard let data = try? encoder.encode(value) else {
-        preconditionFailure("NetworkDescription: \(value) has a number that is not finite")
+        preconditionFailure("sortedJSON: \(value) has a number that is not finite")
     }
     return String(decoding: data, as: UTF8.self)
 }

@@ -70,7 +70,10 @@ extension Denoiser {
                 prediction: configuration.prediction, schedule: configuration.noiseSchedule,
                 sigmaData: Float(configuration.sigmaData)),
             imageShape: (configuration.resolution, configuration.resolution, configuration.imageChannels))
-        hasDirectStudent = configuration.directStudent
+        (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
+        if case let ends = configuration.studentRange, ends.count == 2 {
+            studentRange = Float(ends[0])...Float(ends[1])
+        }
     }
 }
 
@@ -94,9 +97,16 @@ extension NetworkConfiguration {
                     "is for an ONNX file or a UNet2DModel; leave it out")
             ]
         }
+        if case let ends = studentRange.map(Float.init), !ends.isEmpty,
+            !(ends.count == 2 && ends[0] < ends[1] && ends.allSatisfy(\.isFinite))
+        {
+            return [NetworkFault("network.studentRange", "must be [least, most], between -3e38 and 3e38")]
+        }
+        if let baselineFault { return [baselineFault] }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }
+            if !studentRange.isEmpty { return [NetworkFault("network.studentRange", "\(problem); leave it out")] }
             if prediction == .denoiser { return [NetworkFault("network.prediction", "denoiser \(problem); use edm")] }
             if noiseSchedule.timeForm != .index {
                 return [NetworkFault("network.noiseSchedule", "time \(problem); leave it out")]

@@ -18,6 +18,9 @@ package protocol NetworkFamily: Sendable {
     /// True if the network reads ``NetworkConfiguration/patch``.
     var readsPatches: Bool { get }
 
+    /// False if the network computes only in float32.
+    var hasBFloat16: Bool { get }
+
     /// Finds the faults of a configuration of this kind, the most important first. Only a configuration without faults
     /// is built.
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault]
@@ -31,6 +34,7 @@ extension NetworkFamily {
     package var readsEncodedTexts: Bool { false }
     package var readsArrays: Bool { false }
     package var readsPatches: Bool { false }
+    package var hasBFloat16: Bool { true }
 }
 
 /// A value that a kind of network cannot have.

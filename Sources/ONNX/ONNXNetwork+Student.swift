@@ -1,13 +1,15 @@
+package import DMDKernels
 package import DMDTensors
 import Foundation
 
-/// One call of a student, in the terms of the user's network. With y = 0 before the first:
+/// One call of a student, in the terms of the user's network. With the baseline b or else 0, and y = b before the first:
 ///
-///     x = y + noise · (standard normal numbers);  y = skip · x + output · network(input · x, time, conditions...)
+///     x = y + noise · (standard normal numbers);  y = baseline · b + skip · x + output · network(input · x, time, conditions...)
 ///
 /// Then y is clipped to `least...most`.
 package struct StudentCall: Sendable, Codable {
     package let noise: Float, input: Float, time: Float, skip: Float, output: Float
+    package var baseline: Float = 0
     package var least: Float = -3e38, most: Float = 3e38
 
     package init(noise: Float, input: Float, time: Float, skip: Float, output: Float) {
@@ -23,8 +25,11 @@ extension ONNXNetwork {
             + conditions.map { (names + ["examples"]).contains($0.name) ? $0.renamed($0.name + ".given") : $0 }
     }
 
-    /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`.
-    package func studentFile(_ weights: NetworkWeights, calls: [StudentCall], about: String) -> [UInt8] {
+    /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`. `baseline` reads the
+    /// numbers of all conditions.
+    package func studentFile(_ weights: NetworkWeights, calls: [StudentCall], baseline: SparseMap? = nil, about: String)
+        -> [UInt8]
+    {
         var student = graph
         student.producer = "swift-dmd2"
         (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
@@ -54,7 +59,20 @@ extension ONNXNetwork {
         }
         let timeSizes = add(
             "Concat", [add("Shape", ["noise"], ["end": 1]), constant(StoredArray(time.sizes))], ["axis": 0])
-        var examples: String?
+        let guess = baseline.map { map in
+            let flat = student.inputs.dropFirst(calls.count).map {
+                add("Cast", [add("Flatten", [$0.name])], ["to": NumberType.float32.rawValue])
+            }
+            let known = add("Concat", flat, ["axis": 1])
+            let terms = map.terms.map { places, weights in
+                let read = add("Gather", [known, constant(StoredArray(places))], ["axis": 1])
+                return add("Mul", [read, constant(StoredArray(weights, .float32))])
+            }
+            return add(
+                "Reshape",
+                [add("Sum", terms + [constant(StoredArray(map.offsets, .float32))]), add("Shape", ["noise"])])
+        }
+        var examples = guess
         for (number, call) in calls.enumerated() {
             func own(_ name: String) -> String { name.isEmpty ? "" : shared[name] ?? "call\(number)/\(name)" }
             let noise = times(call.noise, student.inputs[number].name)
@@ -67,7 +85,8 @@ extension ONNXNetwork {
                 (node.inputs, node.outputs) = (node.inputs.map(own), node.outputs.map(own))
                 student.nodes.append(node)
             }
-            let y = add("Add", [times(call.skip, x), times(call.output, own(graph.output.name))])
+            var y = add("Add", [times(call.skip, x), times(call.output, own(graph.output.name))])
+            if let guess { y = add("Add", [y, times(call.baseline, guess)]) }
             examples = add(
                 "Clip", [y, constant(StoredArray(call.least)), constant(StoredArray(call.most))],
                 as: number + 1 == calls.count ? "examples" : nil)

@@ -81,9 +81,13 @@ package struct Recipe {
             if run.teacher.isONNX ? run.network.prediction != .edm : run.kind.valuesAreBounded && !run.teacher.isGiven {
                 run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
             }
+            if run.teacher.isONNX, let bounds = ValueLevels(sample.examples.joined().map(Double.init)).bounds {
+                run.network.studentRange = bounds.map { Rules.rounded(Double($0), digits: 9) }
+            }
             run.precision = Rules.precision(of: run.network, weightCount: weightCount)
         }
-        apply { Rules.setNoiseLevels(&$0, spectrum, calls: calls) }
+        let drawn = try chooseBaseline(examples, count: sample.examples.count, whole: spectrum)
+        apply { Rules.setNoiseLevels(&$0, drawn, calls: calls) }
         apply { Rules.setRates(&$0, weightCount: weightCount) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 
@@ -224,6 +228,26 @@ package struct Recipe {
                     + "or cores, or --set data.resolution, give larger ones")
         }
         return (run.network.exampleShape, survey.pictures.count)
+    }
+
+    /// Returns the spectrum of what is left for the student to draw.
+    private mutating func chooseBaseline(_ examples: any ExampleSource, count: Int, whole: Spectrum) throws -> Spectrum
+    {
+        guard run.network.canHaveBaseline,
+            !givenKeys.contains("network.baseline") || !run.network.baseline.channels.isEmpty
+        else {
+            return whole
+        }
+        let (x, condition) = try examples.examples((0..<examples.count).spread(atMost: count)).batch
+        let rows = (0..<condition.count).map { x.samples($0..<$0 + 1).elements }
+        let (channels, residuals) = Baseline.fitted(to: rows, conditions: condition.numbers, run.network)
+        let rest = Spectrum(of: residuals)
+        apply { Rules.setBaseline(&$0, channels, leaving: rest, of: whole) }
+        guard !run.network.baseline.channels.isEmpty else { return whole }
+        notes.append(
+            "the student starts from a map among the conditions, which leaves \(NumberText.figure(100 * rest.deviation / whole.deviation))% of the deviation"
+        )
+        return rest
     }
 
     /// Takes the network of `teacher.weights`. False if the run trains its teacher, or if the file does not describe it.

@@ -144,7 +144,7 @@ package enum Rules {
     /// bfloat16 only pays for wide layers. A processor without it computes in float32 anyway.
     package static func precision(of network: NetworkConfiguration, weightCount: Int) -> PrecisionConfiguration {
         PrecisionConfiguration(
-            all: ![.mlp, .onnx].contains(network.backbone) && weightCount >= 5_000_000 ? .bfloat16 : .float32)
+            all: network.backbone.family.hasBFloat16 && weightCount >= 5_000_000 ? .bfloat16 : .float32)
     }
 
     // MARK: - Training
@@ -168,10 +168,22 @@ package enum Rules {
         run.evaluate.batch = max(batch / microbatches, min(500, max(8, (1 << 15) / shape.count)))
     }
 
+    /// A baseline is used if it leaves less than a third of the deviation.
+    package static func setBaseline(
+        _ run: inout RunConfiguration, _ channels: [Baseline.Channel], leaving rest: Spectrum, of whole: Spectrum
+    ) {
+        guard rest.deviation < whole.deviation / 3 else { return }
+        run.network.baseline.channels = channels.map {
+            .init(map: $0.map, factor: rounded($0.factor, digits: 6), offset: rounded($0.offset, digits: 6))
+        }
+        run.network.baseline.deviation = rounded(max(rest.deviation, 3e-3 * whole.deviation))
+    }
+
     /// Noise levels span from well below the data's deviation to well above their strongest pattern. Rare events can be stronger
-    /// than any principal component, so the span is wide even for data without one.
+    /// than any principal component, so the span is wide even for data without one. With a baseline, `spectrum` is that of the rest.
     package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
-        let (deviation, schedule) = (run.network.sigmaData, run.network.noiseSchedule)
+        let (hasBaseline, schedule) = (!run.network.baseline.channels.isEmpty, run.network.noiseSchedule)
+        let deviation = hasBaseline ? run.network.baseline.deviation : run.network.sigmaData
         // An error in predicted noise enters the image times sigma.
         let highestStart: Double = run.network.prediction == .epsilon ? 5 : 80
         let (low, high) = (0.06 * deviation, max(3 * min(spectrum.leadingDeviation, highestStart), 16 * deviation))
@@ -188,12 +200,10 @@ package enum Rules {
         run.distil.studentSigmas = (0..<calls).map {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
         }
-        guard run.network.backbone == .onnx else { return }
-        run.network.directStudent =
-            calls == 1 && [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
+        let cancelsInput =
+            [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
             && !run.network.exampleShape.gridSizes.isEmpty
-        let steps = run.distil.studentSigmas.map { Double("\(schedule.nearest(Float($0)))") ?? $0 }
-        run.distil.studentSigmas = Set(steps).sorted(by: >)
+        run.network.directStudent = run.network.backbone == .onnx && calls == 1 && (cancelsInput || hasBaseline)
     }
 
     /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones. A student of several
@@ -283,6 +293,8 @@ package enum Rules {
         max(1, Int(rounded(min(1e9, seconds / each))))
     }
 
-    /// To two digits, so that people can read and type it.
-    package static func rounded(_ number: Double) -> Double { Double(String(format: "%.2g", number)) ?? number }
+    /// So that people can read and type it.
+    package static func rounded(_ number: Double, digits: Int = 2) -> Double {
+        Double(String(format: "%.\(digits)g", number)) ?? number
+    }
 }

@@ -37,6 +37,19 @@ package func mapped(
     }
 }
 
+/// x, clipped. The share `leak` of the gradient also reaches the values that were cut, so that they can come back.
+package func clipped(_ x: Variable, to range: ClosedRange<Float>, leak: Float) -> Variable {
+    let all = Strides([x.value.count])
+    func bounded(_ x: Variable, _ function: ElementFunction, _ end: Float) -> Variable {
+        mapped(function, [x, Variable(Tensor(repeating: end, x.shape))], [all, all], to: all, of: x.shape, .replace)
+    }
+    let y = bounded(bounded(x, .maximum, range.lowerBound), .minimum, range.upperBound)
+    return result(of: [x], y.value) { gradient in
+        y.slot?.add(scale(Variable(gradient), by: 1 - leak).value)
+        x.slot?.add(scale(Variable(gradient), by: leak).value)
+    }
+}
+
 /// The products of `count` pairs of matrices, `[rows, inner]` and `[inner, columns]`. Either may be stored transposed.
 package struct BatchedProduct: Sendable {
     private let count: Int, rows: Int, inner: Int, columns: Int

@@ -121,6 +121,32 @@ private final class ScriptedBackbone: ClosedForm {
         #expect(sample.elements == Self.clean.map { Float(teacher.output(5) < 0 ? -$0 : $0) })
     }
 
+    @Test("A clipped value keeps a small share of its gradient")
+    func clipping() {
+        let tape = Tape()
+        let x = tape.input(Tensor([-2, 0.5, 3], Shape(1, 3)))
+        let y = clipped(x, to: -1...1, leak: 0.25)
+        tape.backward([(y, Tensor([4, 4, -4], x.shape))])
+        #expect(y.value.elements == [-1, 0.5, 1] && x.slot?.gradient?.elements == [1, 4, -1])
+    }
+
+    @Test("From a baseline, a teacher's samplers reach its only image, however far that is from 0")
+    func samplersWithBaseline() {
+        let (image, shape) = (Self.clean.map { 100 + 0.01 * $0 }, Shape(1, 2, 2, 1))
+        var denoiser = Denoiser(
+            ScriptedBackbone(answer: image), Preconditioning(prediction: .denoiser, sigmaData: 50),
+            imageShape: (2, 2, 1))
+        denoiser.baseline = .init(deviation: 0.01) { _ in Tensor(repeating: 100, shape) }
+        for sampler: any TeacherSampler in [
+            TrigFlowSampler(steps: 16), MultistepSampler(steps: 16, logSigma: (-4.6, 1.4)),
+        ] {
+            let sample = sampler.sample(
+                denoiser, NetworkWeights(denoiser.layout), noise: Tensor(repeating: 1, shape),
+                condition: Condition(labels: [nil]))
+            #expect(zip(sample.elements, image).allSatisfy { abs(Double($0) - $1) < 5e-4 })
+        }
+    }
+
     /// A flow whose last level is pure noise.
     private static let wholeFlow = NoiseSchedule(rawValue: "flow shift=3 offset=1") ?? .flow
 

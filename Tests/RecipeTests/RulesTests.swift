@@ -98,13 +98,24 @@ struct RulesTests {
         #expect((1...1000).contains(run.distil.ganMaxIndex))
     }
 
-    @Test("The student of an ONNX teacher calls it at its steps, and is direct if it has one call", arguments: [1, 2])
+    @Test("The student of an ONNX teacher is direct if it has one call", arguments: [1, 2])
     func noiseLevelsOfOwnNetwork(calls: Int) {
         var run = RunConfiguration(name: "")
         run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .epsilon, noiseSchedule: .ddpm)
         Rules.setNoiseLevels(&run, Spectrum(deviation: 1, leadingDeviation: 30), calls: calls)
-        let sigmas = run.distil.studentSigmas.map { Float($0) }
-        #expect(sigmas == sigmas.map(run.network.noiseSchedule.nearest) && run.network.directStudent == (calls == 1))
+        #expect(run.network.directStudent == (calls == 1))
+    }
+
+    @Test("Only a baseline that explains most of the data is used, and sets the noise levels", arguments: [0.05, 0.6])
+    func baseline(rest: Double) {
+        var run = RunConfiguration(name: "")
+        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .v, noiseSchedule: .ddpm)
+        let left = Spectrum(deviation: rest, leadingDeviation: rest)
+        Rules.setBaseline(
+            &run, [.init(map: 0, factor: 1, offset: 0)], leaving: left, of: Spectrum(deviation: 1, leadingDeviation: 30)
+        )
+        Rules.setNoiseLevels(&run, left, calls: 1)
+        #expect(run.network.directStudent == (rest == 0.05) && run.distil.studentSigmas == [rest == 0.05 ? 0.1 : 2])
     }
 
     @Test("A student of several calls has half the rate, and its critic the same")

@@ -65,9 +65,9 @@ struct ONNXRunTests {
     func equalBits(name: String) throws {
         try write(#require(Self.inputs[name]), teacher: name)
         let runs = [TemporaryRun(), TemporaryRun()]
-        let prediction = "network.prediction=" + (name == "tabular-mlp" ? "denoiser" : "v")
-        let whole = try runAllStages(configuration(runs[0], prediction))
-        _ = try runAllStages(configuration(runs[1], prediction), ranks: 2, upTo: .imitate)
+        let special = ["tabular-mlp": "network.prediction=denoiser"][name] ?? "network.studentRange=[-1, 2]"
+        let whole = try runAllStages(configuration(runs[0], special))
+        _ = try runAllStages(configuration(runs[1], special), ranks: 2, upTo: .imitate)
         try AtomicFile.remove(model)
         #expect(
             try runAllStages(RunConfiguration.load(path: runs[1].folder).bindingTeacherFile(), ranks: 4) == whole
@@ -87,6 +87,8 @@ struct ONNXRunTests {
         for (override, cause) in [
             ("data.values=turned", "the teacher reads x [2, 8, 8]"),
             ("data.conditions=[mask, tokens]", "in this order"),
+            ("network.baseline=[[1, 1, 0], [0, 1, 0]]", "a map from 0 to 0"),
+            ("network.studentRange=[1, -1]", "[least, most]"), ("network.prediction=eps", "epsilon"),
             ("data.transform=log", "is none for an ONNX teacher"),
             ("network.prediction=epsilon", "teacher.mustFitData"),
         ] {
@@ -115,5 +117,22 @@ struct ONNXRunTests {
         _ = try runAllStages(configuration, ranks: 2)
         let export = try student(run).export
         try Student(export.description, export.network(network.layout)).writeONNX(to: model)
+
+        func conditions(_ sizes: [Int], corner: Float = 1) throws -> [[Double]] {
+            let (path, map) = (
+                files.folder + "/given\(sizes.count)-\(corner).h5", [corner] + [Float](repeating: 1, count: 15)
+            )
+            try writeArrays(
+                to: path,
+                [("latitude", [3], { $0.map { _ in 2 } }), ("coarse", [3] + sizes, { $0.flatMap { _ in map } })])
+            return try ArrayKind(configuration).conditions(inFile: path)
+        }
+        for sizes in [[4, 4], [1, 4, 4], [16]] {
+            #expect(try conditions(sizes).map { $0.prefix(2) } == [[2, 1], [2, 1], [2, 1]])
+        }
+        #expect { try conditions([2, 8], corner: 0) } throws: {
+            "\($0)".contains("coarse [2, 8], but in the data [4, 4]")
+        }
+        #expect { try conditions([4, 4], corner: .nan) } throws: { "\($0)".contains("missing") }
     }
 }

@@ -19,6 +19,25 @@ from torch.nn.functional import interpolate, mse_loss
 UNSEEN, STEPS = 1500, 50
 
 
+def solve(model: nn.Module, betas: Tensor, prediction: str, x: Tensor, *conditions: Tensor) -> Tensor:
+    """diffusers' DPM-Solver++ at Karras's levels. Evenly spaced steps would lose the fine structure."""
+    from diffusers import DPMSolverMultistepScheduler
+
+    # The last steps of the cosine schedule would spread the levels up to sigma 20,000.
+    solver = DPMSolverMultistepScheduler(
+        990,
+        trained_betas=betas[:990].numpy(),
+        prediction_type=prediction,
+        use_karras_sigmas=True,
+        # Without new noise, the first errors of predicted noise stay in the samples.
+        algorithm_type="sde-dpmsolver++" if prediction == "epsilon" else "dpmsolver++",
+    )
+    solver.set_timesteps(STEPS)
+    for step in solver.timesteps:
+        x = solver.step(model(x, step.expand(len(x)), *conditions), step, x).prev_sample
+    return x
+
+
 class Series(nn.Module):
     """lucidrains' Unet1D: v, on the cosine schedule."""
 
@@ -26,11 +45,9 @@ class Series(nn.Module):
         from denoising_diffusion_pytorch import GaussianDiffusion1D, Unet1D
 
         super().__init__()
-        self.net = Unet1D(32, dim_mults=(1, 1), channels=2)
-        process = GaussianDiffusion1D(
-            self.net, seq_length=128, sampling_timesteps=STEPS, objective="pred_v", auto_normalize=False
-        )
-        self.loss, self.draw = process.forward, lambda noise: process.ddim_sample(noise.shape, clip_denoised=False)
+        self.net = Unet1D(32, dim_mults=(1, 1, 1, 1), channels=2)
+        process = GaussianDiffusion1D(self.net, seq_length=128, objective="pred_v", auto_normalize=False)
+        self.loss, self.draw = process.forward, lambda noise: solve(self, process.betas, "v_prediction", noise)
 
     def forward(self, x: Tensor, step: Tensor) -> Tensor:
         return self.net(x, step)
@@ -65,10 +82,7 @@ class Pictures(nn.Module):
         return mse_loss(self(self.scheduler.add_noise(x, noise, step), step, label), noise)
 
     def draw(self, x: Tensor, label: Tensor) -> Tensor:
-        self.scheduler.set_timesteps(STEPS)
-        for step in self.scheduler.timesteps:
-            x = self.scheduler.step(self(x, step.expand(len(x)), label), step, x).prev_sample
-        return x
+        return solve(self, self.scheduler.betas, "epsilon", x, label)
 
 
 class Maps(nn.Module):

@@ -11,7 +11,13 @@ package struct ValueLevels: Sendable, Equatable, Codable {
     /// One level, and the distance between levels: 0 unless the values lie on a grid.
     private let origin: Float, step: Float
 
-    init(_ all: [Double]) {
+    /// Nil if neither end is a bound.
+    package var bounds: [Float]? {
+        least < most && [least, most] != [-Self.beyond, Self.beyond] ? [least, most] : nil
+    }
+    private static let beyond: Float = 3e38
+
+    package init(_ all: [Double]) {
         let limit = Double(Float.greatestFiniteMagnitude) / 2
         let values = stride(from: 0, to: all.count, by: (all.count >> 19) | 1).map { min(limit, max(-limit, all[$0])) }
         let (levels, mean) = (Set(values).sorted(), values.reduce(0, +) / Double(values.count))
@@ -21,8 +27,8 @@ package struct ValueLevels: Sendable, Equatable, Codable {
         func bound(_ end: Double) -> Float? {
             values.count { $0 == end } > max(10, values.count / 1000) ? Float(end) : nil
         }
-        least = bound(levels[0]) ?? -3e38
-        most = bound(levels[levels.count - 1]) ?? 3e38
+        least = bound(levels[0]) ?? -Self.beyond
+        most = bound(levels[levels.count - 1]) ?? Self.beyond
         (origin, step) = (Float(levels[0]), isGrid ? Float(gap) : 0)
         deviation = max(
             1e-20, Float((values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(values.count)).squareRoot()))

@@ -21,27 +21,11 @@ struct MapConditions: Sendable {
             configuration.exampleShape, configuration.mapChannels, configuration.numberCount
         )
         let (sides, taken) = (shape.gridSizes, Set(channels.flatMap(\.places)))
-        let points = Strides(sides)
         (numberCount, tokenCount, otherPlaces) = (count, grid.tokenCount, (0..<count).filter { !taken.contains($0) })
-        corners = (0..<1 << sides.count).map { corner in
-            let terms = (0..<points.count).flatMap { point in
-                channels.map { channel in
-                    sides.indices.reduce((place: channel.offset, weight: Float(1))) { term, axis in
-                        let (size, index) = (Float(channel.sizes[axis]), point / points.steps[axis] % sides[axis])
-                        let source = min(size - 1, max(0, (Float(index) + 0.5) * size / Float(sides[axis]) - 0.5))
-                        let (isUpper, share) = (corner >> axis & 1 == 1, source - source.rounded(.down))
-                        return (
-                            term.place + Int(source.rounded(isUpper ? .up : .down)) * channel.steps[axis],
-                            term.weight * (isUpper ? share : 1 - share)
-                        )
-                    }
-                }
-            }
-            return (Selection(terms.map(\.place), of: count), terms.map(\.weight))
-        }
+        corners = SparseMap(interpolating: channels, to: sides).terms.map { (Selection($0, of: count), $1) }
         let pointOfPlace = Dictionary(uniqueKeysWithValues: shape.channelPlaces.flatMap { zip($0, 0...) })
         windows = Selection(
-            grid.readPlaces.map { $0.flatMap { pointOfPlace[$0] } }, of: points.count, width: channels.count)
+            grid.readPlaces.map { $0.flatMap { pointOfPlace[$0] } }, of: sides.reduce(1, *), width: channels.count)
         input = LinearLayer(
             &layout, "model.maps", inputs: grid.readCount * channels.count, outputs: outputs, hasBias: false)
     }
@@ -71,7 +55,7 @@ extension NetworkConfiguration {
     package var hasMapConditions: Bool { !mapChannels.isEmpty }
 
     /// The places of each channel of these among a condition's numbers. A vector is no map, unless it is as long as the series.
-    fileprivate var mapChannels: [Strides] {
+    var mapChannels: [Strides] {
         let (shape, arrays) = (exampleShape, conditionArrays ?? [])
         return zip(arrays, arrays.map(\.width).consecutiveRanges).flatMap { array, places -> [Strides] in
             let (all, added) = (Array(array.sizes.indices), array.sizes.count - shape.sizes.count)

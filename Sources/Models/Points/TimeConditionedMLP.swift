@@ -179,6 +179,7 @@ extension Embedding {
 /// Residual blocks of linear layers. They have one level, of a single pixel.
 struct MLPFamily: NetworkFamily {
     let name = "mlp"
+    let hasBFloat16 = false
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
         var faults = configuration.timeFaults + configuration.captionFaults

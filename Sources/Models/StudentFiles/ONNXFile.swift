@@ -5,26 +5,21 @@ extension StudentGraph {
     /// The student as an ONNX model. Each input is `[N, numbers]`. The outputs are `examples` `[N, numbers]`, NaN where
     /// refused, and `status` `[N, 1]`. `about` are lines for its description.
     package func onnxFile(about: [String] = []) -> [UInt8] {
-        ONNXFile(self).bytes(producer: "swift-dmd2", about: about.joined(separator: "\n"))
+        let file = ONNXFile(self)
+        return Graph(
+            producer: "swift-dmd2", inputs: file.inputs, nodes: file.nodes, initializers: file.constants,
+            output: GraphPort("examples", width: output.count, ONNXFile.type(of: output))
+        ).file(
+            about: about.joined(separator: "\n"), furtherOutputs: [GraphPort("status", width: 1, .int32)],
+            batchName: "N")
     }
 }
 
-/// Writes a ``StudentGraph`` as a model file of ONNX.
-///
-/// The numbers of the fields are those of `onnx.proto`, version 8 of the format with operator set 17.
+/// A ``StudentGraph`` in the operators of ONNX's set 17.
 private struct ONNXFile {
-    private var nodes: [Message] = []
-    private var constants: [Message] = []
-    private var inputs: [Message] = []
-    private let outputs: [Message]
-
-    private static let floatType = 1, statusType = 6, integerType = 7, doubleType = 11
+    private(set) var nodes: [Node] = [], constants: [StoredArray] = [], inputs: [GraphPort] = []
 
     init(_ graph: StudentGraph) {
-        outputs = [
-            Self.description("examples", graph.output.count, Self.type(of: graph.output)),
-            Self.description("status", 1, Self.statusType),
-        ]
         var names: [String] = []
         func name(_ value: StudentGraph.Value) -> String { names[value.index] }
         // Which values have a row for each example. Constants, and what follows from them alone, have a single one.
@@ -34,7 +29,7 @@ private struct ONNXFile {
             let (result, count) = ("v\(names.count)", own.count)
             switch operation {
             case .input(let input):
-                inputs.append(Self.description(input, count, Self.type(of: own)))
+                inputs.append(GraphPort(input, width: count, Self.type(of: own)))
                 names.append(input)
                 hasRows[own.index] = true
                 continue
@@ -42,8 +37,7 @@ private struct ONNXFile {
                 names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
                 continue
             case .constant64(let numbers):
-                names.append(
-                    numbers.withUnsafeBytes { constant(Array($0), Self.doubleType, count == 1 ? [] : [1, count]) })
+                names.append(constant(numbers, .float64, count == 1 ? [] : [1, count]))
                 continue
             case .function(.step, let value):
                 add("Less", [name(value), constant(0, like: own)], result + "less")
@@ -51,8 +45,8 @@ private struct ONNXFile {
             case .function(.isFinite, let value):
                 add("Abs", [name(value)], result + "size")
                 add("Less", [result + "size", constant(.infinity, like: own)], result + "less")
-                add("Cast", [result + "less"], result, ["to": Self.type(of: own)])
-            case .converted(let value): add("Cast", [name(value)], result, ["to": Self.type(of: own)])
+                add("Cast", [result + "less"], result, ["to": Self.type(of: own).rawValue])
+            case .converted(let value): add("Cast", [name(value)], result, ["to": Self.type(of: own).rawValue])
             case .chosen(let mask, let a, let b):
                 add("Less", [name(mask), constant(0.5, like: own)], result + "less")
                 add("Where", [result + "less", name(b), name(a)], result)
@@ -96,7 +90,7 @@ private struct ONNXFile {
                 add("Expand", [shaped(name(value), [1, value.count, 1]), sizes], result + "rows")
                 shaped(result + "rows", [count], as: result)
             case .entries(let table, let places):
-                add("Cast", [name(places)], result + "places", ["to": Self.integerType])
+                add("Cast", [name(places)], result + "places", ["to": NumberType.int64.rawValue])
                 add("Gather", [shaped(name(table), []), result + "places"], result)
             case .part(let value, let first):
                 add("Slice", [name(value)] + [first, first + count, 1].map { constant(integers: [$0]) }, result)
@@ -118,15 +112,13 @@ private struct ONNXFile {
             }
             names.append(result)
         }
-        add("Cast", [name(graph.status)], "status", ["to": Self.statusType])
-        let refused = withUnsafeBytes(of: StudentGraph.Status.refused.rawValue) {
-            constant(Array($0), Self.statusType, [])
-        }
+        add("Cast", [name(graph.status)], "status", ["to": NumberType.int32.rawValue])
+        let refused = constant([StudentGraph.Status.refused.rawValue], .int32, [])
         add("Equal", ["status", refused], "refused")
         add("Where", ["refused", constant(.nan, like: graph.output), name(graph.output)], "examples")
     }
 
-    private static func type(of value: StudentGraph.Value) -> Int { value.isFloat64 ? doubleType : floatType }
+    static func type(of value: StudentGraph.Value) -> NumberType { value.isFloat64 ? .float64 : .float32 }
 
     private static func name(_ function: StudentGraph.Function) -> String {
         switch function {
@@ -172,92 +164,32 @@ private struct ONNXFile {
     }
 
     private mutating func add(
-        _ operation: String, _ inputs: [String], _ result: String, _ integers: KeyValuePairs<String, Int> = [:],
-        lists: KeyValuePairs<String, [Int]> = [:]
+        _ operation: String, _ inputs: [String], _ result: String, _ integers: [String: Int] = [:],
+        lists: [String: [Int]] = [:]
     ) {
-        var node = Message()
-        for input in inputs { node.add(1, input) }
-        node.add(2, result)
-        node.add(4, operation)
-        for (name, value) in integers {
-            var attribute = Message()
-            attribute.add(1, name)
-            attribute.add(3, value)
-            attribute.add(20, 2)
-            node.add(5, attribute)
-        }
-        for (name, list) in lists {
-            var attribute = Message()
-            attribute.add(1, name)
-            for value in list { attribute.add(8, value) }
-            attribute.add(20, 7)
-            node.add(5, attribute)
-        }
+        var node = Node(operation, inputs, result, integers)
+        for (name, list) in lists { node.set(name, list) }
         nodes.append(node)
     }
 
     /// Numbers that are part of the model; without sizes a single one. Returns their name.
     private mutating func constant(_ numbers: [Float], _ sizes: [Int]) -> String {
-        numbers.withUnsafeBytes { constant(Array($0), Self.floatType, sizes) }
+        constant(numbers, .float32, sizes)
     }
 
     /// A single number in the precision of a value.
     private mutating func constant(_ number: Double, like value: StudentGraph.Value) -> String {
-        value.isFloat64
-            ? withUnsafeBytes(of: number) { constant(Array($0), Self.doubleType, []) } : constant([Float(number)], [])
+        value.isFloat64 ? constant([number], .float64, []) : constant([Float(number)], [])
     }
 
     private mutating func constant(integers: [Int]) -> String {
-        integers.map { Int64($0) }.withUnsafeBytes { constant(Array($0), Self.integerType, [integers.count]) }
+        constant(integers, .int64, [integers.count])
     }
 
-    private mutating func constant(_ bytes: [UInt8], _ type: Int, _ sizes: [Int]) -> String {
-        let name = "c\(constants.count)"
-        var tensor = Message()
-        for size in sizes { tensor.add(1, size) }
-        tensor.add(2, type)
-        tensor.add(8, name)
-        tensor.add(9, bytes)
-        constants.append(tensor)
-        return name
-    }
-
-    /// The bytes of the file.
-    func bytes(producer: String, about: String) -> [UInt8] {
-        var graph = Message()
-        for node in nodes { graph.add(1, node) }
-        graph.add(2, "student")
-        for constant in constants { graph.add(5, constant) }
-        for input in inputs { graph.add(11, input) }
-        for output in outputs { graph.add(12, output) }
-        var operators = Message()
-        operators.add(2, 17)
-        var model = Message()
-        model.add(1, 8)
-        model.add(2, producer)
-        model.add(6, about)
-        model.add(7, graph)
-        model.add(8, operators)
-        return model.bytes
-    }
-
-    /// A tensor `[N, count]`.
-    private static func description(_ name: String, _ count: Int, _ elementType: Int) -> Message {
-        var shape = Message()
-        var batch = Message()
-        batch.add(2, "N")
-        shape.add(1, batch)
-        var numbers = Message()
-        numbers.add(1, count)
-        shape.add(1, numbers)
-        var tensor = Message()
-        tensor.add(1, elementType)
-        tensor.add(2, shape)
-        var type = Message()
-        type.add(1, tensor)
-        var value = Message()
-        value.add(1, name)
-        value.add(2, type)
-        return value
+    private mutating func constant(_ numbers: [some BitwiseCopyable], _ type: NumberType, _ sizes: [Int]) -> String {
+        var array = StoredArray(numbers, type, sizes: sizes)
+        array.name = "c\(constants.count)"
+        constants.append(array)
+        return array.name
     }
 }

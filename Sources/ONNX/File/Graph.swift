@@ -12,6 +12,11 @@ package struct GraphPort: Sendable, Equatable {
     package var sizes: [Int] { declaredSizes.dropFirst().compactMap(\.self) }
     package var width: Int { sizes.reduce(1, *) }
 
+    /// `[batch, width]`.
+    package init(_ name: String, width: Int, _ type: NumberType) {
+        (self.name, self.type, declaredSizes) = (name, type, [nil, width])
+    }
+
     init(_ message: Message) throws {
         let tensor = try message.message(2).message(1)
         (name, type) = (message.text(1), try NumberType(code: tensor.integer(1)))
@@ -19,11 +24,11 @@ package struct GraphPort: Sendable, Equatable {
         try Limit.count(of: declaredSizes.compactMap(\.self))
     }
 
-    var message: Message {
+    func message(batchName: String = "batch") -> Message {
         var (shape, tensor, kind, message) = (Message(), Message(), Message(), Message())
         for size in declaredSizes {
             var axis = Message()
-            if let size { axis.add(1, size) } else { axis.add(2, "batch") }
+            if let size { axis.add(1, size) } else { axis.add(2, batchName) }
             shape.add(1, axis)
         }
         tensor.add(1, type.rawValue)
@@ -36,7 +41,7 @@ package struct GraphPort: Sendable, Equatable {
 }
 
 /// What an ONNX file has for its first output. The numbers of the fields are those of `onnx.proto`.
-struct Graph: Sendable {
+package struct Graph: Sendable {
     let operatorSet: Int
     var producer: String
     var inputs: [GraphPort], output: GraphPort
@@ -50,6 +55,11 @@ struct Graph: Sendable {
 
     private static let kindKey = "pkg.torch.export.graph_signature.InputSpec.kind"
     private static let signatureKey = "pkg.torch.export.ExportedProgram.graph_signature"
+
+    package init(producer: String, inputs: [GraphPort], nodes: [Node], initializers: [StoredArray], output: GraphPort) {
+        (operatorSet, listedParameters, self.producer) = (17, [], producer)
+        (self.inputs, self.nodes, self.initializers, self.output) = (inputs, nodes, initializers, output)
+    }
 
     init(path: String) throws {
         let folder = URL(filePath: path).deletingLastPathComponent()
@@ -122,20 +132,22 @@ struct Graph: Sendable {
     }
 
     /// A file that needs no other.
-    func file(about: String = "") -> [UInt8] {
+    package func file(about: String = "", furtherOutputs: [GraphPort] = [], batchName: String = "batch") -> [UInt8] {
         var (graph, operators, model) = (Message(), Message(), Message())
         for node in nodes { graph.add(1, node.message) }
         graph.add(2, "network")
         for array in initializers { graph.add(5, array.message) }
-        for input in inputs { graph.add(11, input.message) }
-        graph.add(12, output.message)
+        for input in inputs { graph.add(11, input.message(batchName: batchName)) }
+        for output in [output] + furtherOutputs { graph.add(12, output.message(batchName: batchName)) }
         for (name, kind) in kinds.sorted(by: <) {
             var value = Message()
             value.add(1, name)
             value.add(4, entry: Self.kindKey, kind)
             graph.add(13, value)
         }
-        graph.add(16, entry: Self.signatureKey, listedParameters.map { "PARAMETER target='\($0)'\n" }.joined())
+        if !listedParameters.isEmpty {
+            graph.add(16, entry: Self.signatureKey, listedParameters.map { "PARAMETER target='\($0)'\n" }.joined())
+        }
         operators.add(2, operatorSet)
         model.add(1, operatorSet > 18 ? 10 : 8)
         model.add(2, producer)
@@ -148,7 +160,7 @@ struct Graph: Sendable {
     /// The hash of nodes and weights. It is the same with or without external data and metadata.
     var sha256: String {
         var hasher = SHA256Hasher()
-        for message in inputs.map(\.message) + nodes.map(\.message) {
+        for message in inputs.map({ $0.message() }) + nodes.map(\.message) {
             message.bytes.withUnsafeBytes { hasher.update($0) }
         }
         for array in initializers { array.message.bytes.withUnsafeBytes { hasher.update($0) } }

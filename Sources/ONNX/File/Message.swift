@@ -3,7 +3,7 @@ import Foundation
 /// A message in the binary format of Protocol Buffers: numbered fields, each an integer or bytes.
 ///
 /// It parses one level at a time and copies no bytes, so weights stay in their mapped file.
-package struct Message: Sendable {
+struct Message: Sendable {
     private enum Value {
         case integer(Int)
         case bytes(Data)
@@ -14,7 +14,7 @@ package struct Message: Sendable {
     private var fields: [(number: Int, value: Value)] = []
     private static let mostFields = 1 << 20
 
-    package init() {}
+    init() {}
 
     // MARK: - Reading
 
@@ -82,10 +82,10 @@ package struct Message: Sendable {
 
     // MARK: - Writing
 
-    package mutating func add(_ field: Int, _ value: Int) { fields.append((field, .integer(value))) }
-    package mutating func add(_ field: Int, _ value: [UInt8]) { add(field, Data(value)) }
-    package mutating func add(_ field: Int, _ value: String) { add(field, Data(value.utf8)) }
-    package mutating func add(_ field: Int, _ value: Message) { add(field, value.bytes) }
+    mutating func add(_ field: Int, _ value: Int) { fields.append((field, .integer(value))) }
+    mutating func add(_ field: Int, _ value: [UInt8]) { add(field, Data(value)) }
+    mutating func add(_ field: Int, _ value: String) { add(field, Data(value.utf8)) }
+    mutating func add(_ field: Int, _ value: Message) { add(field, value.bytes) }
     mutating func add(_ field: Int, _ value: Data) { fields.append((field, .bytes(value))) }
 
     mutating func add(_ field: Int, entry key: String, _ value: String) {
@@ -95,7 +95,7 @@ package struct Message: Sendable {
         add(field, entry)
     }
 
-    package var bytes: [UInt8] {
+    var bytes: [UInt8] {
         var bytes: [UInt8] = []
         func append(_ numbers: Int..., data: Data = Data()) {
             for number in numbers {

@@ -1,14 +1,14 @@
 import Foundation
 
 /// A `NodeProto`: one operator with its values, by name. An input that is left out has an empty name.
-struct Node: Sendable {
+package struct Node: Sendable {
     let operation: String
     var inputs: [String], outputs: [String]
     /// The part of the user's network that it came from.
     private(set) var module = ""
     private var attributes: [String: Message] = [:]
 
-    init(_ operation: String, _ inputs: [String], _ output: String, _ integers: [String: Int] = [:]) {
+    package init(_ operation: String, _ inputs: [String], _ output: String, _ integers: [String: Int] = [:]) {
         (self.operation, self.inputs, outputs) = (operation, inputs, [output])
         for (name, value) in integers { set(name, type: 2) { $0.add(3, value) } }
     }
@@ -69,7 +69,7 @@ struct Node: Sendable {
         try attributes[name].map { try StoredArray($0.message(5)) { _ in Data() } }
     }
 
-    mutating func set(_ name: String, _ integers: [Int]) {
+    package mutating func set(_ name: String, _ integers: [Int]) {
         set(name, type: 7) { for integer in integers { $0.add(8, integer) } }
     }
 

@@ -26,8 +26,8 @@ package enum NumberType: Int, Sendable {
 }
 
 /// A `TensorProto`.
-struct StoredArray: Sendable {
-    var name = ""
+package struct StoredArray: Sendable {
+    package var name = ""
     let sizes: [Int]
     let type: NumberType
     /// Little-endian, in row-major order.
@@ -64,10 +64,12 @@ struct StoredArray: Sendable {
 }
 
 extension StoredArray {
-    init(_ number: Float) { self.init(sizes: [], type: .float32, data: withUnsafeBytes(of: number) { Data($0) }) }
-    init(_ numbers: [Int]) {
-        self.init(sizes: [numbers.count], type: .int64, data: numbers.withUnsafeBytes { Data($0) })
+    /// Without `sizes`, a vector. `type` is that of the numbers.
+    package init(_ numbers: [some BitwiseCopyable], _ type: NumberType, sizes: [Int]? = nil) {
+        self.init(sizes: sizes ?? [numbers.count], type: type, data: numbers.withUnsafeBytes { Data($0) })
     }
+    init(_ number: Float) { self.init([number], .float32, sizes: []) }
+    init(_ numbers: [Int]) { self.init(numbers, .int64) }
 
     /// `external` gives the content of the file at a location.
     init(_ message: Message, external: (String) throws -> Data) throws {

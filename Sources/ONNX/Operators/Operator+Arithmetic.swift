@@ -24,7 +24,12 @@ extension Operator {
             return try n.optional(2).map { try b.map(.minimum, raised, $0) } ?? raised
         },
         "Cast": { n, b in try b.cast(n[0], to: NumberType(code: n.node.integer("to"))) },
-        "CastLike": { n, b in try b.cast(n[0], to: n[1].type) },
+        "CastLike": { n, b in
+            // ONNX Runtime warns of each one that it cannot fold.
+            let type = try n[1].type
+            b.repairs[b.nodeIndex] = n.node.outputs.map { Node("Cast", [n.node.inputs[0]], $0, ["to": type.rawValue]) }
+            return try b.cast(n[0], to: type)
+        },
 
         "Relu": { n, b in try b.map(.maximum, n[0], 0) },
         "LeakyRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n.node.number("alpha", or: 0.01)) } },

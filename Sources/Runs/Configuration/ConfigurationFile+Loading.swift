@@ -280,6 +280,8 @@ func editDistance(_ a: String, _ b: String) -> Int {
 
 /// The candidate that is most similar to `text`, or nil if none is similar.
 package func nearest(to text: String, among candidates: [String]) -> String? {
+    let completions = candidates.filter { text.count >= 3 && $0.lowercased().hasPrefix(text.lowercased()) }
+    if completions.count == 1 { return completions[0] }
     let scored = candidates.map { (distance: editDistance(text.lowercased(), $0.lowercased()), candidate: $0) }
     guard let best = scored.min(by: { $0.distance < $1.distance }), best.distance <= max(2, text.count / 3) else {
         return nil

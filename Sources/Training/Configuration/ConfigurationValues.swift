@@ -19,6 +19,20 @@ extension NoiseSchedule: ConfigurationValue {
     package static var kind: String { "a noise schedule (\(allCases.map(\.rawValue).joined(separator: ", ")))" }
 }
 
+extension Baseline.Channel: ConfigurationListElement {
+    package static var kind: String { "[map, factor, offset]" }
+    package static var plural: String { kind }
+
+    package init?(node: Node) {
+        guard let numbers = [Double](node: node), numbers.count == 3, numbers.allSatisfy({ Float($0).isFinite }),
+            let map = Int(exactly: numbers[0])
+        else { return nil }
+        self.init(map: map, factor: numbers[1], offset: numbers[2])
+    }
+
+    package var yaml: String { "[\(map), \(factor.yaml), \(offset.yaml)]" }
+}
+
 extension UpdateRatio: ConfigurationValue {
     package static var kind: String { "a whole number or auto" }
 

@@ -164,7 +164,7 @@ extension RunConfiguration {
         _ key: String, _ type: @escaping @Sendable (Self) -> ElementType
     ) -> ConfigurationRelation<Self> {
         ConfigurationRelation(key, ["network.type", "distil.loraRank", "precision.teacher"]) {
-            if [.mlp, .onnx].contains($0.network.backbone) && type($0) == .bfloat16 {
+            if !$0.network.backbone.family.hasBFloat16 && type($0) == .bfloat16 {
                 return "bfloat16 does not go with network.type \($0.network.backbone.rawValue); leave it out"
             }
             return $0.distil.loraRank > 0 && type($0) != $0.precision.teacher

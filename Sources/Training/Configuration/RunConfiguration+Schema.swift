@@ -130,6 +130,17 @@ extension RunConfiguration {
             "true = the student of a given network learns to return its sample itself, not noise or a velocity",
             binding: .stage(.imitate), before: "false"),
         ConfigurationKey(
+            "network.studentRange", \.network.studentRange, .any,
+            "[least, most] to which each call of an ONNX teacher's student is clipped, in training too; empty = none",
+            binding: .stage(.imitate), before: "[]"),
+        ConfigurationKey(
+            "network.baseline", \.network.baseline.channels, .any,
+            "for each channel, a first guess from a map among an ONNX teacher's conditions; samples start there, and a "
+                + "direct student adds to it", before: "[]"),
+        ConfigurationKey(
+            "network.baselineDeviation", \.network.baseline.deviation, .positive,
+            "standard deviation of the data about network.baseline", before: "1"),
+        ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
             "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
                 + "interpolation (flow). Parameters may follow, as in flow shift=3: sigmaMin, sigmaMax, rho for karras; "

@@ -52,7 +52,8 @@ struct ConventionCheck {
                 )
             }
         }
-        let fact = "with \(stated.keys), the teacher's error is \(NumberText.figure(own)) of a simple formula's"
+        let fact =
+            "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network"
         let other = isLarge && areAlike && own < 0.5 ? (convention: stated, score: own) : best(on: data)
         let proposal = "\(other.convention.keys) give \(NumberText.figure(other.score))"
         if other.score < 1.1, own > Self.clearFactor * other.score {
@@ -144,16 +145,22 @@ extension LabelledImages {
 }
 
 extension RunConfiguration {
-    /// The result of the ``ConventionCheck``; nil unless the teacher is an ONNX file that reads the data themselves.
+    /// Latents do not exist before a run. Their teacher is tried once they do, like other given ones.
+    var checksConvention: Bool { teacher.isONNX && data.autoencoder.isEmpty }
+
+    /// The result of the ``ConventionCheck``, if the run has one.
     package var conventionFinding: Finding? {
-        guard teacher.isONNX, data.autoencoder.isEmpty else { return nil }
+        guard checksConvention else { return nil }
         do {
             let (denoiser, examples) = (Denoiser(network), try kind.open())
             let weights = try StoredTeacher(self, denoiser: denoiser).weights
             weights.device = nil
             let some = (0..<examples.count).spread(atMost: min(4096, max(32, (1 << 17) / examples.elementCount)))
+            // A run leaves broken pictures out too.
+            let readable = kind is ArrayKind ? [] : some.filter { (try? examples.examples([$0])) != nil }
             return ConventionCheck(
-                teacher: FrozenTeacher(denoiser: denoiser, weights: weights), data: try examples.examples(some)
+                teacher: FrozenTeacher(denoiser: denoiser, weights: weights),
+                data: try examples.examples(readable.isEmpty ? some : readable)
             ).finding
         } catch {
             return Finding(.skipped, "teacher", "the teacher could not be tried: \(error)")

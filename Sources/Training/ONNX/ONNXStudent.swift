@@ -5,7 +5,6 @@ import DMDModels
 import DMDONNX
 import DMDRuns
 import DMDTensors
-import Foundation
 
 /// The student of a teacher from an ONNX file, in the forms that go back to its owner.
 package struct ONNXStudent {
@@ -23,30 +22,37 @@ package struct ONNXStudent {
         )
         sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
         let c = denoiser.ofStudent.preconditioning
-        calls = sampler.sigmas.enumerated().map { call, sigma in
+        calls = sampler.sigmas.enumerated().map { [sampler] call, sigma in
             StudentCall(
-                noise: call == 0 ? c.start(sigma) : sigma, input: c.input(sigma),
+                noise: call == 0 ? sampler.startScale : sigma, input: c.input(sigma),
                 time: network.input(forTime: c.conditioning(sigma)),
                 skip: c.skip(sigma), output: c.output(sigma))
         }
-        if let bounds = export.description.transform?.bounds {
-            (calls[calls.count - 1].least, calls[calls.count - 1].most) = bounds
+        for call in calls.indices {
+            var range = denoiser.studentRange ?? calls[call].least...calls[call].most
+            if call == calls.count - 1, let (least, most) = export.description.transform?.bounds {
+                range = range.clamped(to: least...most)
+            }
+            (calls[call].least, calls[call].most) = (range.lowerBound, range.upperBound)
+            calls[call].baseline = denoiser.hasDirectStudent ? 1 : 0
         }
     }
 
-    /// The trained parameters under the user's names. The metadata have the calls as JSON, under `student.calls`.
+    /// The trained parameters under the user's names. The metadata have `student.calls` and any `student.baseline`, as JSON.
     package func writeWeights(to path: String, inHalfPrecision: Bool) throws -> FileFingerprint {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
         var metadata = export.origin
-        metadata["student.calls"] = String(decoding: try encoder.encode(calls), as: UTF8.self)
+        metadata["student.calls"] = sortedJSON(calls)
+        metadata["student.timeSizes"] = sortedJSON(network.time.sizes)
+        metadata["student.timeType"] = "\(network.time.type)"
+        metadata["student.baseline"] = configuration.network.baselineJSON
         return try SafetensorsFile.replace(
             path, by: network.layout.entries.enumerated().map { ($1.nameInGraph, weights[$0]) }, metadata: metadata,
             as: inHalfPrecision ? .float16 : .float32)
     }
 
     package func writeModel(to path: String) throws -> FileFingerprint {
-        let file = network.studentFile(weights, calls: calls, about: configuration.origin(of: export))
+        let file = network.studentFile(
+            weights, calls: calls, baseline: configuration.network.baselineMap, about: configuration.origin(of: export))
         try AtomicFile.write(file, to: path)
         return FileFingerprint(byteCount: file.count, sha256: file.withUnsafeBytes(SHA256Hasher.hash))
     }

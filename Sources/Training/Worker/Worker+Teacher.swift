@@ -28,8 +28,7 @@ extension Worker {
     func tryTeacher(_ teacher: FrozenTeacher, _ images: TrainingImages) throws {
         guard let lead, try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty else { return }
         try configuration.teacher.model?.checkWeightsAreFinite()
-        // The ``ConventionCheck`` has tried an ONNX teacher.
-        guard images.source.hasImages, !configuration.teacher.isONNX else { return }
+        guard images.source.hasImages, !configuration.checksConvention else { return }
         let (seed, settings) = (configuration.run.seed, configuration.distil)
         let batch = settings.batch / settings.microbatches
         // A few images at two levels are enough to notice a gross fault.

@@ -12,13 +12,15 @@ import copy
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 import time
 import warnings
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -83,13 +85,13 @@ class Student:
         """Writes `.onnx` (from noise and conditions to examples), `.safetensors`, or without a model of yours `.c`."""
         _command("checkpoint", "export", self.run, "--role=student", f"--output={path}")
 
-    def load_into(self, model: Module) -> list[dict[str, float]]:
-        """Replaces the teacher's weights in `model` by the student's, and returns the numbers of its calls.
+    def load_into(self, model: Module) -> Callable[..., Data]:
+        """Replaces the teacher's weights in `model` by the student's, and returns its sampler.
 
-        With y = 0 before the first call:
-            x = y + noise * randn
-            y = (skip * x + output * model(input * x, time, *conditions)).clamp(least, most)
+        That takes what the student's ONNX model takes: standard normal noise for each call, then the conditions.
+            samples = student.load_into(model)(torch.randn_like(x), labels)
         """
+        import torch
         from safetensors import safe_open
 
         with tempfile.TemporaryDirectory() as temporary:
@@ -99,7 +101,21 @@ class Student:
         if unknown := sorted(weights.keys() - model.state_dict().keys()):
             raise Error(f"the model has no {unknown[0]}; give the module that was distilled")
         model.eval().load_state_dict(weights, strict=False)
-        return json.loads(metadata["student.calls"])
+        calls, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
+        time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
+
+        def draw(*inputs: Data) -> Data:
+            noises, conditions = inputs[: len(calls)], inputs[len(calls) :]
+            if len(noises) < len(calls) or any(noise.shape != noises[0].shape for noise in noises):
+                raise Error(f"give noise for each call ({len(calls)}), and then the conditions")
+            y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
+            for c, noise in zip(calls, noises, strict=True):
+                x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
+                y = c["baseline"] * guess + c["skip"] * x + c["output"] * model(c["input"] * x, times, *conditions)
+                y = y.clamp(c["least"], c["most"])
+            return y
+
+        return draw
 
 
 def distil(
@@ -121,9 +137,10 @@ def distil(
     data        an array, a tensor, a data frame or a file, with the numbers that the model saw in its training
     conditions  an array with a row for each example, or a tuple or dictionary of them in the model's order;
                 for a data frame or a file, the names of columns
-    prediction  epsilon, v, x0, flow, reverseFlow, edm or denoiser
+    prediction  epsilon, v, x0, flow, reverseFlow, edm or denoiser; messages call it network.prediction
     schedule    ddpm, cosine, stableDiffusion, flow or karras, with parameters as in "cosine steps=200 time=fraction";
-                or the betas, or a scheduler that has them. By default, the usual one of the prediction
+                or the betas, or a scheduler that has them. By default, the usual one of the prediction.
+                Messages call it network.noiseSchedule
     calls       of the student's network for one example
     folder      by default a new one in ./runs. With the same folder, the same call continues the run
     settings    further keys of the configuration, such as {"launch.ranks": 4}
@@ -134,30 +151,19 @@ def distil(
         raise Error("there are no data; call distil(model, data, prediction=...) or distil(data)")
     if model is not None and prediction is None:
         raise Error("say what the model predicts, such as prediction='epsilon'; the run checks it")
-    if folder is None:
-        Path("runs").mkdir(exist_ok=True)
-        folder = tempfile.mkdtemp(prefix=time.strftime("%Y-%m-%d-%H%M-"), dir="runs")
-    home = Path(folder).absolute()
-    home.mkdir(parents=True, exist_ok=True)
-
-    keys: dict[str, object] = {"run.folder": str(home / "run"), "network.prediction": prediction}
-    source, keys["data.conditions"], arrays = _source(data, conditions, home)
-    if isinstance(model, (str, os.PathLike)):
-        keys["teacher.weights"] = str(Path(model).absolute())
-    elif model is not None:
-        if not arrays:
-            raise Error("a module is exported with some of its data; give them as arrays, or name its ONNX file")
-        export(model, home / "model.onnx", *arrays)
-        keys["teacher.weights"] = str(home / "model.onnx")
-        frozen = [name for name, weight in model.named_parameters() if not weight.requires_grad]
-        # A moving average is usually frozen as a whole.
-        keys["network.frozen"] = frozen if len(frozen) < len(list(model.parameters())) else []
     if schedule is not None and not isinstance(schedule, str):
         schedule = "betas " + " ".join(map(str, _array(getattr(schedule, "betas", schedule)).ravel()))
-    keys["network.noiseSchedule"] = schedule
-    keys = {key: value for key, value in keys.items() if value} | dict(settings or {})
-    options = [f"--set={key}={json.dumps(value, ensure_ascii=False, default=str)}" for key, value in keys.items()]
-    _command("run", source, f"--minutes={minutes}", f"--calls={calls}", *options, shows=progress)
+    with _home(folder) as home:
+        source, names, arrays = _source(data, conditions, home)
+        keys = _teacher(model, arrays, home) | {
+            "run.folder": home / "run",
+            "data.conditions": names,
+            "network.prediction": prediction,
+            "network.noiseSchedule": schedule,
+        }
+        keys = {key: value for key, value in keys.items() if value} | dict(settings or {})
+        options = [f"--set={key}={json.dumps(value, ensure_ascii=False, default=str)}" for key, value in keys.items()]
+        _command("run", source, f"--minutes={minutes}", f"--calls={calls}", *options, shows=progress)
     return Student(home)
 
 
@@ -206,6 +212,31 @@ def _program() -> str:
     return str(Path(os.environ.get("DMD2_PROGRAMS") or Path(__file__).parent / "lib/dmd2", "dmd2"))
 
 
+@contextmanager
+def _home(folder: str | os.PathLike[str] | None) -> Iterator[Path]:
+    """The folder of a call. One that nobody named is removed again if no run begins in it."""
+    parent = Path("runs" if folder is None else folder).absolute()
+    parent.mkdir(parents=True, exist_ok=True)
+    home = Path(tempfile.mkdtemp(prefix=time.strftime("%Y-%m-%d-%H%M-"), dir=parent)) if folder is None else parent
+    try:
+        yield home
+    finally:
+        if folder is None and not (home / "run/journal.sqlite").exists():
+            shutil.rmtree(home)
+
+
+def _guess(baseline: Mapping[str, Any], conditions: Data) -> Data:
+    import torch
+
+    known = torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
+    grid, channels = baseline["grid"], []
+    for c in baseline["channels"]:
+        source = known.as_strided((len(known), 1, *c["sizes"]), (known.shape[1], 1, *c["strides"]), c["first"])
+        resized = torch.nn.functional.interpolate(source, grid, mode=["linear", "bilinear", "trilinear"][len(grid) - 1])
+        channels.append(c["factor"] * resized[:, 0] + c["offset"])
+    return torch.stack(channels, -1 if baseline["channelsLast"] else 1)
+
+
 def _array(values: Data) -> np.ndarray[Any, Any]:
     array = np.asarray(values.detach().cpu() if hasattr(values, "detach") else values)
     return array.astype(str) if array.dtype == object else array
@@ -241,6 +272,21 @@ def _source(data: Data, conditions: Data, home: Path) -> tuple[Path, list[str], 
     data.to_csv(home / "data.csv", index=False)
     present = [name for name in names if name in data]
     return home / "data.csv", names, [data.drop(columns=present), *(data[name] for name in present)]
+
+
+def _teacher(model: Module, inputs: list[Data], home: Path) -> dict[str, object]:
+    """The keys that name the model. A module is exported for them."""
+    if model is None:
+        return {}
+    if isinstance(model, (str, os.PathLike)):
+        return {"teacher.weights": Path(model).absolute()}
+    if not inputs:
+        raise Error("a module is exported with some of its data; give them as arrays, or name its ONNX file")
+    export(model, home / "model.onnx", *inputs)
+    frozen = [name for name, weight in model.named_parameters() if not weight.requires_grad]
+    # A moving average is usually frozen as a whole.
+    is_part = len(frozen) < len(list(model.parameters()))
+    return {"teacher.weights": home / "model.onnx", "network.frozen": frozen if is_part else []}
 
 
 def _command(*arguments: object, shows: bool = False) -> list[str]:

@@ -89,6 +89,9 @@ extension ArrayResult {
                     strictJudges[key].map { (name, $0) }
                 })
         }
+        if let advice = student.certificate?.advice(besideTeacher: teacher.certificate) {
+            summary.remarks.append(advice)
+        }
         if let copies = student.copies { summary.remarks.append(copies.finding(on: "student")) }
         if let copies = teacher.copies, copies.areFound { summary.remarks.append(copies.finding(on: "teacher")) }
         return summary
