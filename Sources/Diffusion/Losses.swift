@@ -162,3 +162,28 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradien
             between.directions, own.map { _ in 2 / pairs }, within.directions, own.map { _ in -2 / ownPairs }
         ).value)
 }
+
+/// A distance in which fine structure counts beside rare, large errors. Squares see only those, unless the data are whitened.
+///
+/// Formula, for the error e and its differences Δe between neighbours along each of the A `axes`, with ρ(u) = √(u² + c²) - c
+/// (Charbonnier) and c a hundredth of `deviation`: (Σ ρ(e) + 4/A Σ ρ(Δe)) / count.
+package func detailDistance(axes: [(size: Int, stride: Int)], deviation: Float) -> ImageDistance {
+    { images, targets in
+        let (error, softness) = (zip(images.elements, targets.elements).map(-), deviation / 100)
+        var (loss, gradient) = (0.0, [Float](repeating: 0, count: error.count))
+        func slope(at u: Float, weight: Float) -> Float {
+            let (root, share) = ((u * u + softness * softness).squareRoot(), weight / Float(error.count))
+            loss += Double(share * (root - softness))
+            return share * u / root
+        }
+        for place in error.indices {
+            gradient[place] += slope(at: error[place], weight: 1)
+            for (size, stride) in axes where place / stride % size > 0 {
+                let own = slope(at: error[place] - error[place - stride], weight: 4 / Float(axes.count))
+                gradient[place] += own
+                gradient[place - stride] -= own
+            }
+        }
+        return LossGradient(loss: Float(loss), gradient: Tensor(gradient, images.shape))
+    }
+}

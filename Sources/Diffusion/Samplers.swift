@@ -212,10 +212,7 @@ package struct MultistepSampler: TeacherSampler {
         if denoiser.preconditioning.prediction == .epsilon {
             top = denoiser.known(min(top, 3 * levels[levels.count - 1]))
         }
-        // A step that is much shorter than the next would spoil the difference of the slopes.
-        let own = levels.map(denoiser.known).filter { level in
-            level < top && stops.allSatisfy { abs(log(level / $0)) > 0.1 }
-        }
+        let own = levels.map(denoiser.known).filter { $0 < top }.apart(from: stops)
         let sigmas = Set([top] + own + stops).sorted(by: >)
         var y = path.start(noise)
         var before: (slope: Variable, step: Double)?
@@ -285,9 +282,16 @@ package struct DDIMSampler: Sendable {
         _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition,
         progress: (_ sigma: Float, _ x: Tensor) -> Void = { _, _ in }
     ) -> Tensor {
-        let count = noise.shape[0]
-        func each(_ value: Float) -> [Float] { [Float](repeating: value, count: count) }
-        var x = denoiser.start(noise, sigma: each(sigmas[0]))
+        let start = denoiser.start(noise, sigma: [Float](repeating: sigmas[0], count: noise.shape[0]))
+        return sample(denoiser, weights, from: start, condition: condition, progress: progress)
+    }
+
+    fileprivate func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, from start: Variable, condition: Condition,
+        progress: (_ sigma: Float, _ x: Tensor) -> Void
+    ) -> Tensor {
+        func each(_ value: Float) -> [Float] { [Float](repeating: value, count: start.shape[0]) }
+        var x = start
         var before: (sigma: Float, clean: Variable)?
         for (sigma, next) in zip(sigmas, sigmas.dropFirst()) {
             let clean = denoiser.guided(
@@ -331,5 +335,45 @@ package struct EvenDDIMSampler: TeacherSampler {
         }
         return DDIMSampler(sigmas: sigmas + [0], guidance: guidance)
             .sample(denoiser, weights, noise: noise, condition: condition) { if stops.contains($0) { atStop($1) } }
+    }
+}
+
+/// DPM-Solver++ 2M at the levels of Karras et al. 2022. Its error does not grow where data are much narrower than their deviation,
+/// so it keeps the fine structure of data that are not whitened.
+package struct DPMSolverSampler: TeacherSampler {
+    private let steps: Int
+    private let guidance: Float
+    private let logSigma: (mean: Double, deviation: Double)
+
+    /// The arguments are those of ``MultistepSampler``.
+    package init(steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double)) {
+        precondition(steps >= 2, "DPMSolverSampler: \(steps) steps")
+        (self.steps, self.guidance, self.logSigma) = (steps, guidance, logSigma)
+    }
+
+    package var networkCalls: Int { steps * (guidance == 1 ? 1 : 2) }
+
+    package func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
+        atStop: (Tensor) -> Void
+    ) -> Tensor {
+        func level(_ deviations: Double) -> Double { max(1e-12, exp(logSigma.mean + deviations * logSigma.deviation)) }
+        // An error in predicted noise enters the image times sigma.
+        let top = min(
+            level(denoiser.preconditioning.prediction == .epsilon ? 2 : 3),
+            Double(denoiser.schedule.samplingSigmas(2)[0]))
+        let own = KarrasSchedule(sigmaMin: min(level(-3.5), top / 10), sigmaMax: top, levels: steps).descending
+        let sigmas = Set(own.map(denoiser.known).apart(from: stops) + stops).sorted(by: >)
+        let start = denoiser.addingBaseline(to: scale(Variable(noise), by: sigmas[0]), condition)
+        if stops.contains(sigmas[0]) { atStop(start.value) }
+        return DDIMSampler(sigmas: sigmas + [0], guidance: guidance, extrapolates: true)
+            .sample(denoiser, weights, from: start, condition: condition) { if stops.contains($0) { atStop($1) } }
+    }
+}
+
+extension [Float] {
+    /// A step that is much shorter than the next would spoil the difference that a multistep method takes.
+    fileprivate func apart(from stops: [Float]) -> Self {
+        filter { level in stops.allSatisfy { abs(log(level / $0)) > 0.1 } }
     }
 }

@@ -32,6 +32,10 @@ package struct ExampleShape: Sendable, Equatable {
     package var count: Int { sizes.reduce(1, *) }
     /// The sizes of the axes along which neighbours are alike.
     package var gridSizes: [Int] { zip(sizes, areChannels).filter { !$1 }.map(\.0) }
+    /// The same with the distances between neighbours among an example's numbers.
+    package var gridAxes: [(size: Int, stride: Int)] {
+        sizes.indices.filter { !areChannels[$0] }.map { (sizes[$0], sizes[($0 + 1)...].reduce(1, *)) }
+    }
     package var channelCount: Int { count / gridSizes.reduce(1, *) }
 
     /// For each channel, the places of its numbers in an example.

@@ -89,6 +89,7 @@ package struct Recipe {
         let drawn = try chooseBaseline(examples, count: sample.examples.count, whole: spectrum)
         apply { Rules.setNoiseLevels(&$0, drawn, calls: calls) }
         apply { Rules.setRates(&$0, weightCount: weightCount) }
+        if run.teacher.isONNX { apply(Rules.setImitationOfONNXTeacher) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 
         // The run opens and surveys the data again.

@@ -183,7 +183,7 @@ package enum Rules {
     /// than any principal component, so the span is wide even for data without one. With a baseline, `spectrum` is that of the rest.
     package static func setNoiseLevels(_ run: inout RunConfiguration, _ spectrum: Spectrum, calls: Int) {
         let (hasBaseline, schedule) = (!run.network.baseline.channels.isEmpty, run.network.noiseSchedule)
-        let deviation = hasBaseline ? run.network.baseline.deviation : run.network.sigmaData
+        let deviation = run.network.drawnDeviation
         // An error in predicted noise enters the image times sigma.
         let highestStart: Double = run.network.prediction == .epsilon ? 5 : 80
         let (low, high) = (0.06 * deviation, max(3 * min(spectrum.leadingDeviation, highestStart), 16 * deviation))
@@ -218,6 +218,15 @@ package enum Rules {
         }
     }
 
+    /// Somebody else's network sees data that are not whitened. Matching is then slow to find their fine structure, so a student of
+    /// one call learns that by imitation.
+    package static func setImitationOfONNXTeacher(_ run: inout RunConfiguration) {
+        (run.teacher.sampler, run.evaluate.teacherHeunSteps) = (.dpmSolver, 20)
+        run.imitate.teacherSteps = 12
+        guard run.distil.studentSigmas.count == 1 else { return }
+        (run.imitate.distance, run.imitate.teacherSteps, run.imitate.reuse) = (.detail, 20, 6)
+    }
+
     /// The cells of a shower are nearly independent once the layers are known. What is left shows only at noise levels near their
     /// deviation, and is too little for the critic's own head. The discriminator of layers leads, and matching keeps the rest in place.
     package static func setShowerLosses(_ run: inout RunConfiguration) {
@@ -245,6 +254,7 @@ package enum Rules {
     private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
     /// A student of showers only has to learn that its noise passes through.
     private static let showerImitationShare = 0.03
+    private static let detailImitationShare = 0.5
     /// The classifier is small, and gains little from more.
     private static let mostClassifierSteps = 4000.0
     /// The share of all time in which the evaluation draws.
@@ -279,7 +289,18 @@ package enum Rules {
             share: min(classifierShare, mostClassifierSteps * pace.classifier / training), pace.classifier)
         set(
             "imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps,
-            share: run.network.backbone == .rings ? showerImitationShare : imitationShare, pace.imitate)
+            share: run.network.backbone == .rings
+                ? showerImitationShare : imitate.distance == .detail ? detailImitationShare : imitationShare,
+            pace.imitate)
+        if imitate.distance == .detail, !isGiven("imitate.steps") {
+            // The pace counts on each pair serving all its steps, but the last ones may not.
+            let planned = Double(imitate.steps) * pace.imitate
+            let pairs = pace.call * Double(distil.batch * run.imitationSampler.networkCalls)
+            let update = pace.imitate - pairs / Double(imitate.reuse)
+            while imitate.steps > 1, Double(imitate.steps) * update + Double(imitate.drawnBatches) * pairs > planned {
+                imitate.steps -= 1
+            }
+        }
         set(
             "distil.studentUpdates", &distil.studentUpdates, &run.distil.checkpointEverySteps,
             share: max(0.1, rest / training), pace.distil)

@@ -57,6 +57,18 @@ import Testing
         }
     }
 
+    @Test("DPM-Solver++ keeps the width of a narrow Gaussian, and stops where it is asked to")
+    func dpmSolver() {
+        let backbone = GaussianBackbone(mean: 0.4, variance: 1e-3)
+        var states: [[Float]] = []
+        let x = DPMSolverSampler(steps: 40, logSigma: (-0.7, 1.4)).sample(
+            backbone.denoiser, NetworkWeights(backbone.layout), noise: Tensor(Self.noise, Shape(5, 1, 1, 1)),
+            condition: Condition(labels: [0, 1, 2, 3, 4]), stops: [0.7]
+        ) { states.append($0.elements) }.elements
+        #expect(states.count == 1 && zip(states[0], Self.noise).allSatisfy { abs($0 - 0.4 - 0.7 * $1) < 0.02 })
+        #expect(zip(x, Self.noise).allSatisfy { abs(Double($0) - backbone.flow(noise: Double($1))) < 3e-3 })
+    }
+
     @Test("The error falls with the square of the number of steps")
     func secondOrder() {
         let (coarse, fine) = (largestError(steps: 32), largestError(steps: 64))

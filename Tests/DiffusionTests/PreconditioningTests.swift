@@ -121,6 +121,22 @@ private final class ScriptedBackbone: ClosedForm {
         #expect(sample.elements == Self.clean.map { Float(teacher.output(5) < 0 ? -$0 : $0) })
     }
 
+    @Test("The detail distance compares neighbours within an example, and has the gradient of finite differences")
+    func detail() {
+        func distance(_ x: [Float]) -> LossGradient {
+            detailDistance(axes: [(2, 3), (3, 1)], deviation: 0.01)(
+                Tensor(x, Shape(2, 6)), Tensor(repeating: 0, Shape(2, 6)))
+        }
+        // A corner has two neighbours.
+        #expect(abs(distance((0..<12).map { $0 == 5 ? 12 : 0 }).loss - 5) < 1e-3)
+        let x = (0..<12).map { Float($0 * 5 % 12) - 4.5 }
+        for (place, slope) in distance(x).gradient.elements.enumerated() {
+            var moved = x
+            moved[place] += 0.25
+            #expect(abs((distance(moved).loss - distance(x).loss) / 0.25 - slope) < 1e-3)
+        }
+    }
+
     @Test("A clipped value keeps a small share of its gradient")
     func clipping() {
         let tape = Tape()

@@ -44,8 +44,8 @@ struct ONNXRunTests {
                 launch: {threadsPerRank: 1}
                 data: {source: \(files.folder)/data.h5}
                 network: {prediction: v, noiseSchedule: cosine steps=50}
-                teacher: {weights: \(model), steps: 3, batch: 8}
-                imitate: {steps: 1, teacherSteps: 2}
+                teacher: {weights: \(model), steps: 3, batch: 8, sampler: dpmSolver}
+                imitate: {steps: 1, teacherSteps: 2, distance: detail}
                 distil: {recipe: short, studentUpdates: 2, criticWarmupUpdates: 1, batch: 12, microbatches: 4, studentSigmas: [5, 1]}
                 evaluate: {images: 8, inLoopImages: 16, teacherHeunSteps: 2, batch: 8}
                 """, fileName: "test", overrides: overrides

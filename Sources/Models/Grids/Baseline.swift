@@ -49,6 +49,9 @@ package struct Baseline: Sendable, Equatable, Codable {
 }
 
 extension NetworkConfiguration {
+    /// Of what samplers draw: the data, or their difference from the baseline.
+    package var drawnDeviation: Double { baseline.channels.isEmpty ? sigmaData : baseline.deviation }
+
     /// From the numbers of a condition to the ``baseline``, if there is one.
     package var baselineMap: SparseMap? { baseline.channels.isEmpty ? nil : sparseMap(of: baseline.channels) }
 

@@ -68,6 +68,7 @@ extension ElementType: ConfigurationWord {}
 extension ExampleLayout: ConfigurationWord {}
 extension ArrayTransform.Kind: ConfigurationWord {}
 extension DistillationConfiguration.Recipe: ConfigurationWord {}
+extension ImitationConfiguration.Distance: ConfigurationWord {}
 extension MatrixOptimizer: ConfigurationWord {}
 extension TeacherConfiguration.Sampler: ConfigurationWord {}
 extension DistillationConfiguration.StudentInput: ConfigurationWord {}

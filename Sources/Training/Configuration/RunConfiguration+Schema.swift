@@ -220,7 +220,7 @@ extension RunConfiguration {
             "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
                 + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); with one network evaluation "
                 + "a step, DDIM, which suits flow models (ddim), or Adams-Bashforth in that angle, at the levels of "
-                + "teacher.logSigmaMean (multistep)", binding: .stage(.imitate),
+                + "teacher.logSigmaMean (multistep, dpmSolver)", binding: .stage(.imitate),
             before: "heun"),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
@@ -251,6 +251,10 @@ extension RunConfiguration {
             before: "8"),
         ConfigurationKey(
             "imitate.reuse", \.imitate.reuse, .within(1...1000), "steps that each sample serves", before: "4"),
+        ConfigurationKey(
+            "imitate.distance", \.imitate.distance, .any,
+            "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours",
+            before: "squares"),
         ConfigurationKey(
             "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",

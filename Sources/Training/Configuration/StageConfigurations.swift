@@ -69,7 +69,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
 
     /// The path along which the teacher samples, for pairs and for the evaluation.
     package enum Sampler: String, Sendable, CaseIterable {
-        case heun, trigFlow, ddim, multistep
+        case heun, trigFlow, ddim, multistep, dpmSolver
     }
 
     package var sampler = Sampler.heun
@@ -79,6 +79,8 @@ package struct TeacherConfiguration: Sendable, Equatable {
         case .heun: HeunSampler(steps: steps, guidance: Float(guidance))
         case .trigFlow: TrigFlowSampler(steps: steps, guidance: Float(guidance))
         case .ddim: EvenDDIMSampler(steps: steps, guidance: Float(guidance))
+        case .dpmSolver:
+            DPMSolverSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
         case .multistep:
             MultistepSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
         }
@@ -118,6 +120,19 @@ package struct ImitationConfiguration: Sendable, Equatable {
 
     /// The updates that each pair serves.
     package var reuse = 4
+
+    package enum Distance: String, Sendable, CaseIterable { case squares, detail }
+
+    package var distance = Distance.squares
+
+    /// Steps take turns among so many batches of pairs.
+    static let batchesInTurn = 32
+
+    /// The batches that the teacher draws in the whole stage.
+    package var drawnBatches: Int {
+        let (rounds, rest) = steps.quotientAndRemainder(dividingBy: Self.batchesInTurn * reuse)
+        return rounds * Self.batchesInTurn + min(rest, Self.batchesInTurn)
+    }
 
     /// Updates between two checkpoints.
     package var checkpointEverySteps = 500

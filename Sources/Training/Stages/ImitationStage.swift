@@ -1,6 +1,7 @@
 package import DMDCoordination
 import DMDDiffusion
 import DMDKernels
+import DMDModels
 package import DMDTensors
 
 /// Gives the student its start: it learns to return what the teacher's sampler makes of the same noise (Yin et al. 2024,
@@ -21,11 +22,12 @@ package final class ImitationStage: TrainingStage {
     private let step: DistillationStep
     private let teacher: FrozenTeacher, sampler: any TeacherSampler
     private let reuse: Int
+    private let distance: ImageDistance
     private let seed: UInt64
     /// The pairs in use, by their first sample. They follow from it, so a restart makes them again.
     private var pairs: [Int: NoiseImagePairs] = [:]
 
-    private static let batchesInTurn = 32
+    private static let batchesInTurn = ImitationConfiguration.batchesInTurn
 
     /// The student starts from `trained`, the weights of the teacher's network.
     init(
@@ -38,6 +40,12 @@ package final class ImitationStage: TrainingStage {
         (self.images, self.seed, reuse, sampler) = (images, seed, settings.reuse, configuration.imitationSampler)
         teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
         step = DistillationStep(denoiser, distil)
+        let network = configuration.network
+        // The energies of a shower's layers lie on no grid.
+        let axes = network.exampleShape.count == denoiser.shape(1).count ? network.exampleShape.gridAxes : []
+        distance =
+            settings.distance == .squares
+            ? meanSquaredDistance : detailDistance(axes: axes, deviation: Float(network.drawnDeviation))
         var optimizer = AdamWConfiguration()
         (optimizer.matrices, optimizer.beta2) = (distil.optimizer, 0.99)
         optimizer.maxGradientNorm = Float(distil.maxGradientNorm)
@@ -62,7 +70,7 @@ package final class ImitationStage: TrainingStage {
         pairs[first] = isLastUse ? nil : own
         return [
             "loss": step.regressionGradient(
-                own, networks[0].optimizer.weights, weight: 1, distance: meanSquaredDistance, gradient: gradient)
+                own, networks[0].optimizer.weights, weight: 1, distance: distance, gradient: gradient)
         ]
     }
 
