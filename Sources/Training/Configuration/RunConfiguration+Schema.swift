@@ -139,7 +139,7 @@ extension RunConfiguration {
                 + "direct student adds to it", before: "[]"),
         ConfigurationKey(
             "network.baselineDeviation", \.network.baseline.deviation, .positive,
-            "standard deviation of the data about network.baseline", before: "1"),
+            "standard deviation of the data about network.baseline", before: "1.0"),
         ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
             "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
