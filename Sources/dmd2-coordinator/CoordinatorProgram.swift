@@ -26,8 +26,8 @@ struct CoordinatorProgram: ~Copyable {
     private var observedAt = -Double.infinity
     private var shownStatus: (frames: [[UInt8]], atSeconds: Double)?
 
-    /// A status is reused for this long. Writing its JSON is the slowest part of an answer, and training needs the
-    /// cores.
+    /// A status is reused for this long, while only routine events come. Writing its JSON is the slowest part of an answer, and
+    /// training needs the cores.
     private static let statusLifeSeconds = 0.1
 
     /// The loop waits at most this long for a message or an event. It looks for ended processes and signals between
@@ -182,6 +182,7 @@ struct CoordinatorProgram: ~Copyable {
     }
 
     private mutating func handle(_ event: Coordinator.Event, from peer: RouterSocket.Peer?) throws {
+        if !event.isRoutine { shownStatus = nil }
         let (now, standstill) = clock.read(monotonicSeconds())
         if let standstill {
             let effects = try coordinator.handle(.stoodStill(seconds: standstill), at: now)
@@ -201,8 +202,6 @@ struct CoordinatorProgram: ~Copyable {
 
     private mutating func answer(_ reply: ControlReply, to peer: RouterSocket.Peer) throws {
         guard case .status = reply else {
-            // A command may have changed what the next status shows.
-            shownStatus = nil
             try socket.send(ServerMessage.control(reply: reply), to: peer)
             return
         }
@@ -259,6 +258,16 @@ struct CoordinatorProgram: ~Copyable {
     private func announceWeights() {
         for line in RankOutput.weightsLines(inLogs: folder.layout.logs(ofLaunch: coordinator.state.launchNumber)) {
             StandardStream.output.write("\(line)\n")
+        }
+    }
+}
+
+extension Coordinator.Event {
+    fileprivate var isRoutine: Bool {
+        switch self {
+        case .tick, .control(.status): true
+        case .worker(let envelope): if case .heartbeat = envelope.message { true } else { false }
+        default: false
         }
     }
 }

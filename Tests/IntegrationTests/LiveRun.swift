@@ -31,12 +31,12 @@ struct LiveRun {
     ///
     /// Grants are in the journal at once; the steps a rank has completed are only known once a second.
     func reach(_ stage: String, step: Int) async throws -> RunStatus {
-        try await eventually("step \(step) of \(stage)") {
-            // The journal does not exist until the run has begun.
-            let plans = (try? journal().plans()) ?? []
-            let isGranted = plans.contains { $0.window.stage == stage && $0.window.endStep > step }
-            return isGranted ? try status() : nil
-        }
+        try await eventually("step \(step) of \(stage)") { isGranted(stage, step: step) ? try status() : nil }
+    }
+
+    func isGranted(_ stage: String, step: Int) -> Bool {
+        // The journal does not exist until the run has begun.
+        ((try? journal().plans()) ?? []).contains { $0.window.stage == stage && $0.window.endStep > step }
     }
 
     func journal() throws -> Journal { try Journal.reading(path: "\(folder)/journal.sqlite") }

@@ -13,8 +13,12 @@ extension ProgramTests {
                 "dmd2",
                 ["run", sandbox.configuration, "--stop-after", "60"] + settings.flatMap { ["--set", $0] })
 
-            let before = try await live.reach("distil", step: 0)
-            #expect(before.ratio == 3)
+            // The answers to earlier questions must not hide the new stage.
+            let before = try await eventually("the distillation") {
+                let (hasBegun, status) = (live.isGranted("distil", step: 0), try live.status())
+                return hasBegun ? status : nil
+            }
+            #expect(before.stage == "distil" && before.ratio == 3)
             let set = try await sandbox.run("dmd2", ["set", "ratio=7", sandbox.runFolder])
             let first = try #require(
                 set.output.matches(of: /ratio 7 from step (\d+) on/).first.flatMap { Int($0.output.1) })
