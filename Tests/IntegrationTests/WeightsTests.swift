@@ -163,6 +163,7 @@ extension ProgramTests {
                     "run.folder=\(sandbox.folder)/\(ranks)", "launch.ranks=\(ranks)",
                     "launch.device=\(InstalledPlugin.cpu.path)", "network.channels=32", "network.blocks=1",
                     "teacher.microbatches=4", "distil.microbatches=4", "distil.checkpointEverySteps=5",
+                    "distil.observableShare=1", "distil.criticGanWeight=0.1",
                 ]
                 return try sandbox.start(
                     "dmd2", ["run", "mixture2d"] + Self.arguments + settings.flatMap { ["--set", $0] })

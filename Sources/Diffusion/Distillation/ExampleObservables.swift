@@ -201,7 +201,8 @@ struct ObservableHead: Sendable {
 
     /// Shapes: rows and noise `[N, width]`, result `[N, 1]`.
     func callAsFunction(_ rows: Variable, noise: Tensor, _ weights: BoundWeights) -> Variable {
-        let weights = weights.ofOwnLayers
-        return output(silu(second(silu(first(add(rows, Variable(noise)), weights)), weights)), weights)
+        weights.ofOwnLayers.compute("observables", [add(rows, Variable(noise))]) { rows, weights in
+            [output(silu(second(silu(first(rows[0], weights)), weights)), weights)]
+        }[0]
     }
 }

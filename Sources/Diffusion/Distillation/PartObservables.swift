@@ -191,13 +191,15 @@ struct PartHead: Sendable {
     /// By how much it prefers the real rows to the generated ones, part by part and as wholes (Jolicoeur-Martineau 2019, "The
     /// relativistic discriminator").
     func margins(of generated: Variable, _ draws: PartDraws, _ weights: BoundWeights) -> [Variable] {
-        zip(logits(Variable(draws.real), weights), logits(add(generated, Variable(draws.generatedNoise)), weights))
-            .map { add($0, scale($1, by: -1)) }
+        let rows = [Variable(draws.real), add(generated, Variable(draws.generatedNoise))]
+        return weights.ofOwnLayers.compute("parts", rows) { rows, weights in
+            zip(logits(rows[0], weights), logits(rows[1], weights)).map { add($0, scale($1, by: -1)) }
+        }
     }
 
     /// Shapes: rows `[N, parts, 1, width]`, results `[N parts, 1]` and `[N, 1]`.
     private func logits(_ rows: Variable, _ weights: BoundWeights) -> [Variable] {
-        let (weights, count, parts) = (weights.ofOwnLayers, rows.shape[0], rows.shape[1])
+        let (count, parts) = (rows.shape[0], rows.shape[1])
         let threes = Shape(count, parts, 1, 3 * Self.channels)
         let own = silu(first(rows, weights))
         let last = silu(third(reshape(far(silu(second(reshape(near(own), threes), weights))), threes), weights))
