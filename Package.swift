@@ -171,7 +171,9 @@ let package = Package(
             "Diffusion",
             ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDDevices", "DMDKernels", "DMDFiles", "DMDTestSupport"],
             resources: [.copy("Fixtures")]),
-        tests("ONNX", ["DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], resources: [.copy("Fixtures")]),
+        tests(
+            "ONNX", ["DMDONNX", "DMDTensors", "DMDKernels", "DMDDevices", "DMDFiles", "DMDTestSupport"],
+            resources: [.copy("Fixtures")]),
         tests("Evaluation", ["DMDEvaluation", "DMDTensors", "DMDFiles"]),
         tests(
             "Models",

@@ -1,6 +1,8 @@
+import DMDDevices
 import DMDFiles
 import DMDKernels
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -73,14 +75,25 @@ struct ONNXFixture {
     @Test(
         "An ONNX file gives PyTorch's output and gradients, fused or not", arguments: ONNXFixture.folders,
         [true, false])
-    func gradients(folder: String, fuses: Bool) throws {
+    func gradients(folder: String, fuses: Bool) throws { try compare(folder, fuses: fuses, on: nil) }
+
+    @Test(
+        "So does an ONNX file on XLA's plugin for CPUs",
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
+        arguments: comparesAllFixturesOnDevice ? ONNXFixture.folders : ["\(ownFixtures)/onnx/cross-attention"])
+    func gradientsOnDevice(folder: String) throws {
+        try compare(folder, fuses: true, on: NetworkDevice(Device(plugin: InstalledPlugin.cpu.path)))
+    }
+
+    private func compare(_ folder: String, fuses: Bool, on device: NetworkDevice?) throws {
         let fixture = try ONNXFixture(folder)
+        fixture.weights.device = device
         let (network, limits, all) = (fixture.network, fixture.description, Array(0..<fixture.batch))
         let (tape, sums, inputs) = (Tape(), NetworkWeights(network.layout), try fixture.inputs(all))
         let x = tape.input(inputs.x)
-        let y = network(
-            x, known: inputs.known, [.output], .tracked(fixture.weights, on: tape, gradient: sums.values), fuses: fuses)[
-                0]
+        let weights = BoundWeights.tracked(fixture.weights, on: tape, gradient: sums.values)
+        let y = weights.compute("all", [x, inputs.known]) { network($0[0], known: $0[1], [.output], $1, fuses: fuses) }[
+            0]
         tape.backward([(y, try fixture.rows(["cotangent"], all))])
         var found = ["output": y.value, "gradient.input." + network.noisy.name: try #require(x.slot?.gradient)]
         for (index, entry) in network.layout.entries.enumerated()
@@ -98,7 +111,7 @@ struct ONNXFixture {
         }
         let worst = try #require(errors.max(by: <))
         #expect(worst.0 <= limits.tolerance, "\(worst.1)")
-        if fuses {
+        if fuses, device == nil {
             print(
                 "ONNX fixture \(URL(filePath: folder).lastPathComponent): \(found.count) tensors differ by at most \(worst.0)"
             )

@@ -1,4 +1,6 @@
+import DMDDevices
 import DMDTensors
+import DMDTestSupport
 import Foundation
 import Testing
 
@@ -25,17 +27,19 @@ struct OperatorCase {
     func output(_ inputs: [Variable] = [], as dependence: PlanBuilder.Dependence = .noisy) throws -> (
         sizes: [Int], y: Variable
     ) {
+        let (sizes, plan) = try plan(inputCount: inputs.count, as: dependence)
+        return (sizes, plan(inputs, .frozen(NetworkWeights(ParameterLayout())))[0])
+    }
+
+    func plan(inputCount: Int, as dependence: PlanBuilder.Dependence = .noisy) throws -> (sizes: [Int], plan: Plan) {
         let builder = PlanBuilder(batch: 1)
-        let given = try zip(data, inputs).map { array, _ in
+        let given = try data.prefix(inputCount).map { array in
             (array.name, try builder.add(array.sizes, dependence).typed(array.type))
         }
         guard let view = try graph.lowered(by: builder, given: Dictionary(given) { $1 })[graph.output.name],
             builder.buffers.allSatisfy({ $0.count < 100_000 }), view.count < 100_000
         else { throw ONNXError.unsupported("no small output") }
-        return (
-            view.sizes,
-            Plan(builder, results: [try builder.dense(view)])(inputs, .frozen(NetworkWeights(ParameterLayout())))[0]
-        )
+        return (view.sizes, Plan(builder, results: [try builder.dense(view)]))
     }
 }
 
@@ -52,6 +56,29 @@ struct OperatorCase {
                     sizes == test.expected.sizes && error < 1e-5, "case \(number): \(test.graph.nodes.map(\.operation))"
                 )
             }
+        }
+    }
+
+    @Test(
+        "Every ONNX operator has the same values and gradients on XLA's plugin for CPUs",
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"),
+        .enabled(if: comparesAllFixturesOnDevice, "compiles for minutes; DMD2_DEVICE_FIXTURES=all runs it"))
+    func onDevice() throws {
+        let device = NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path))
+        var layout = ParameterLayout()
+        _ = layout.add("unused", [1], .uniform(bound: 1))
+        for (number, test) in try OperatorCase.all().enumerated() where !test.data.isEmpty {
+            let results = try [nil, device].map { device in
+                let (tape, weights) = (Tape(), NetworkWeights(layout))
+                weights.device = device
+                let inputs = zip(test.data, test.tensors).map { $0.type.isWhole ? Variable($1) : tape.input($1) }
+                let plan = try test.plan(inputCount: inputs.count).plan
+                let y = BoundWeights.frozen(weights).compute("case", inputs, plan.callAsFunction)[0]
+                let values = y.value.elements
+                if y.slot != nil { tape.backward([(y, Tensor(values.indices.map { sin(Float($0 + 1)) }, y.shape))]) }
+                return values + inputs.flatMap { ($0.slot?.gradient ?? Tensor(repeating: 0, $0.shape)).elements }
+            }
+            #expect(difference(results[1], results[0]) < 1e-5, "case \(number): \(test.graph.nodes.map(\.operation))")
         }
     }
 
