@@ -73,7 +73,7 @@ package struct StudentSampler: Sendable {
 
 /// Draws images with a teacher, without noise after the start: equal noise gives equal images.
 package protocol TeacherSampler: Sendable {
-    /// The network calls for one image. Guidance doubles them.
+    /// The network calls for one image. Guidance doubles them. Levels that fall on one step of a short schedule save some.
     var networkCalls: Int { get }
 
     /// Draws images from unit noise. The sampler also steps to the noise levels `stops`, descending, and passes its
@@ -358,11 +358,10 @@ package struct DPMSolverSampler: TeacherSampler {
         atStop: (Tensor) -> Void
     ) -> Tensor {
         func level(_ deviations: Double) -> Double { max(1e-12, exp(logSigma.mean + deviations * logSigma.deviation)) }
-        // An error in predicted noise enters the image times sigma.
-        let top = min(
-            level(denoiser.preconditioning.prediction == .epsilon ? 2 : 3),
-            Double(denoiser.schedule.samplingSigmas(2)[0]))
-        let own = KarrasSchedule(sigmaMin: min(level(-3.5), top / 10), sigmaMax: top, levels: steps).descending
+        // Pure noise lacks the data's mean and strongest patterns, so the start must be far above them.
+        let top = min(level(3), Double(denoiser.schedule.samplingSigmas(2)[0]))
+        let bottom = max(level(-3.5), Double(denoiser.known(Float(level(-3.5)))))
+        let own = KarrasSchedule(sigmaMin: min(bottom, top / 10), sigmaMax: top, levels: steps).descending
         let sigmas = Set(own.map(denoiser.known).apart(from: stops) + stops).sorted(by: >)
         let start = denoiser.addingBaseline(to: scale(Variable(noise), by: sigmas[0]), condition)
         if stops.contains(sigmas[0]) { atStop(start.value) }
