@@ -45,9 +45,9 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
         _ name: String, _ path: any WritableKeyPath<Configuration, Value> & Sendable, _ rule: ConfigurationRule<Value>,
         _ meaning: String, mayChangeOnResume: Bool = false, binding: SettingBinding? = nil,
         formerly formerName: String? = nil, following: (@Sendable (Configuration) -> Value)? = nil,
-        followsByDefault: Bool = false, files otherNames: Set<String>? = nil, before valueBefore: String? = nil
+        followsByDefault: Bool = false, files otherNames: Set<String>? = nil, before valueBefore: Value? = nil
     ) where Configuration: ConfigurationFile {
-        (self.name, self.formerName, self.valueBefore) = (name, formerName, valueBefore)
+        (self.name, self.formerName, self.valueBefore) = (name, formerName, valueBefore?.yaml)
         self.meaning = meaning
         self.mayChangeOnResume = mayChangeOnResume
         self.binding = mayChangeOnResume ? .never : binding ?? .ofSection(String(name.prefix { $0 != "." }))

@@ -29,7 +29,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "data.levels", \.data.levels, .range,
             "black and white level of picture files, such as [0, 4095]; empty = 0 and 255 for 8 bits per sample, and the "
-                + "range of the data set for more", before: "[]"),
+                + "range of the data set for more", before: []),
         ConfigurationKey(
             "data.values", \.data.values, .any,
             "the array or table with the examples, or several arrays or columns; empty = all that are not conditions"),
@@ -40,7 +40,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "data.examples", \.data.examples, .any,
             "what counts the examples of arrays: their first or last dimension (first, last), or their files, one example "
-                + "each (files); auto = found out from the files", before: "first"),
+                + "each (files); auto = found out from the files", before: .first),
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
             "transform of the values before training: by the nature of each column (auto), standardised (linear), logarithm (log), or energy fractions per "
@@ -49,7 +49,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "data.whitening", \.data.whitening, .within(0...1),
             "how far the strong and the weak patterns of arrays are then brought to one size; 0 = not at all, 1 = fully",
-            before: "0.0"),
+            before: 0),
         ConfigurationKey(
             "data.calorimeter", \.data.calorimeter, .any,
             "detector geometry of the values: photons, electrons, par04, or the path of a CaloChallenge binning file; empty = "
@@ -98,18 +98,18 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.patch", \.network.patch, .positiveElements,
             "patch size of a dit or grid: height and width for images, a size for each axis of arrays; [] = at most 64 patches",
-            binding: .stage(.teacher), before: "[]"),
+            binding: .stage(.teacher), before: []),
         ConfigurationKey(
             "network.knowsAngles", \.network.knowsAngles, .any,
             "true = rings has weights for each angle, for showers without rotational symmetry",
-            binding: .stage(.teacher), before: "false"),
+            binding: .stage(.teacher), before: false),
         ConfigurationKey(
             "network.readsMaps", \.network.readsMaps, .any,
             "true = a grid reads conditions with the axes of an example, such as a coarse map, place by place",
-            before: "false"),
+            before: false),
         ConfigurationKey(
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
-            before: "[]"),
+            before: []),
         ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
             "resolutions with self-attention", binding: .stage(.teacher)),
@@ -128,18 +128,18 @@ extension RunConfiguration {
         ConfigurationKey(
             "network.directStudent", \.network.directStudent, .any,
             "true = the student of a given network learns to return its sample itself, not noise or a velocity",
-            binding: .stage(.imitate), before: "false"),
+            binding: .stage(.imitate), before: false),
         ConfigurationKey(
             "network.studentRange", \.network.studentRange, .any,
             "[least, most] to which each call of an ONNX teacher's student is clipped, in training too; empty = none",
-            binding: .stage(.imitate), before: "[]"),
+            binding: .stage(.imitate), before: []),
         ConfigurationKey(
             "network.baseline", \.network.baseline.channels, .any,
             "for each channel, a first guess from a map among an ONNX teacher's conditions; samples start there, and a "
-                + "direct student adds to it", before: "[]"),
+                + "direct student adds to it", before: []),
         ConfigurationKey(
             "network.baselineDeviation", \.network.baseline.deviation, .positive,
-            "standard deviation of the data about network.baseline", before: "1.0"),
+            "standard deviation of the data about network.baseline", before: 1),
         ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
             "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
@@ -162,7 +162,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "precision.flushesSubnormals", \.flushesSubnormals, .any,
             "true = subnormal results of a training step are 0; Intel's processors are slow with them",
-            binding: .stage(.teacher), before: "false"),
+            binding: .stage(.teacher), before: false),
     ]
 
     private static let teacherKeys: [ConfigurationKey<Self>] = [
@@ -177,7 +177,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "teacher.mustFitData", \.teacher.mustFitData, .any,
             "true = refuse an ONNX teacher whose stated prediction and schedule do not fit the data; false = warn",
-            mayChangeOnResume: true, binding: .never, before: "true"),
+            mayChangeOnResume: true, binding: .never, before: true),
         ConfigurationKey(
             "teacher.steps", \.teacher.steps, .atLeast(1), "training steps", binding: .never),
         ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "global batch size, in images"),
@@ -188,7 +188,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "teacher.optimizer", \.teacher.optimizer, .any,
             "optimiser of the weight matrices; all other weights have AdamW",
-            before: "adamW"),
+            before: .adamW),
         ConfigurationKey("teacher.learningRate", \.teacher.learningRate, .positive, "learning rate"),
         ConfigurationKey("teacher.weightDecay", \.teacher.weightDecay, .notNegative, "AdamW weight decay"),
         ConfigurationKey(
@@ -214,14 +214,14 @@ extension RunConfiguration {
         ConfigurationKey(
             "teacher.emaRamp", \.teacher.emaRamp, .any,
             "true = the EMA spans at most about the last twentieth of the steps so far",
-            before: "false"),
+            before: false),
         ConfigurationKey(
             "teacher.sampler", \.teacher.sampler, .any,
             "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
                 + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); with one network evaluation "
-                + "a step, DDIM, which suits flow models (ddim), or Adams-Bashforth in that angle, at the levels of "
-                + "teacher.logSigmaMean (multistep, dpmSolver)", binding: .stage(.imitate),
-            before: "heun"),
+                + "a step, DDIM, which suits flow models (ddim), or at the levels of teacher.logSigmaMean, Adams-Bashforth in "
+                + "that angle (multistep) or DPM-Solver++ (dpmSolver)", binding: .stage(.imitate),
+            before: .heun),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",
@@ -243,29 +243,29 @@ extension RunConfiguration {
         ConfigurationKey(
             "imitate.steps", \.imitate.steps, .atLeast(0),
             "steps of regression on samples that the teacher draws on the way, as the student's start; 0 = none",
-            before: "0"),
-        ConfigurationKey("imitate.learningRate", \.imitate.learningRate, .positive, "learning rate", before: "0.001"),
+            before: 0),
+        ConfigurationKey("imitate.learningRate", \.imitate.learningRate, .positive, "learning rate", before: 0.001),
         ConfigurationKey(
             "imitate.teacherSteps", \.imitate.teacherSteps, .within(2...1000),
             "steps of teacher.sampler for each sample",
-            before: "8"),
+            before: 8),
         ConfigurationKey(
-            "imitate.reuse", \.imitate.reuse, .within(1...1000), "steps that each sample serves", before: "4"),
+            "imitate.reuse", \.imitate.reuse, .within(1...1000), "steps that each sample serves", before: 4),
         ConfigurationKey(
             "imitate.distance", \.imitate.distance, .any,
             "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours",
-            before: "squares"),
+            before: .squares),
         ConfigurationKey(
             "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",
-            binding: .never, before: "500"),
+            binding: .never, before: 500),
     ]
 
     private static let distilKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "distil.recipe", \.distil.recipe, .any,
             "the defaults of other keys: those of this page (plain), the official program's (paper), or those for runs of "
-                + "thousands of updates (short)", before: "plain"),
+                + "thousands of updates (short)", before: .plain),
         ConfigurationKey(
             "distil.teacher", \.distil.teacher, .any,
             "score that the student matches: of the teacher network, or the exact one of mixture2d (closedForm)",
@@ -308,7 +308,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.criticLevels", \.distil.criticLevels, .any,
             "noise levels at which the critic learns to denoise: those of the distribution-matching loss (matched), or all",
-            before: "matched"),
+            before: .matched),
         ConfigurationKey(
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
             "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance",
@@ -321,11 +321,11 @@ extension RunConfiguration {
             "highest noise level of the distribution-matching loss, as an index of the schedule; 999 = most noise"),
         ConfigurationKey(
             "distil.levelShift", \.distil.levelShift, .within(0.01...100),
-            "timestep shift of the noise levels between minIndex and maxIndex; above 1 = more noise", before: "1.0"),
+            "timestep shift of the noise levels between minIndex and maxIndex; above 1 = more noise", before: 1),
         ConfigurationKey(
             "distil.criticPull", \.distil.criticPull, .belowOne,
             "share of the way to the student's weights that the critic's move after each student update; 0 = none",
-            before: "0.0"),
+            before: 0),
         ConfigurationKey(
             "distil.loraRank", \.distil.loraRank, .atLeast(0),
             "LoRA rank of student and critic, as adapters on the frozen teacher; 0 = train all weights",
@@ -336,7 +336,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.optimizer", \.distil.optimizer, .any,
             "optimiser of the weight matrices of student and critic; all other weights have AdamW",
-            binding: .stage(.imitate), before: "adamW"),
+            binding: .stage(.imitate), before: .adamW),
         ConfigurationKey(
             "distil.studentLearningRate", \.distil.studentLearningRate, .positive,
             "learning rate of the student; auto = 4e-4 for one sampling step, 2e-4 for several",
@@ -354,7 +354,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.matchedFraction", \.distil.matchedFraction, .within(0.01...1),
             "fraction of each microbatch in the distribution-matching loss and the critic's denoising loss, rounded up",
-            before: "1.0"),
+            before: 1),
         ConfigurationKey(
             "distil.regressionWeight", \.distil.regressionWeight, .notNegative,
             "weight of DMD's regression loss for the student; 0 = none, auto = 0.25 for one sampling step, 2 for several",
@@ -373,14 +373,14 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.ganShare", \.distil.ganShare, .positive,
             "with ganWeight auto: norm of the GAN's gradient at the samples, as a multiple of the matching gradient's",
-            before: "1.0"),
+            before: 1),
         ConfigurationKey(
             "distil.observableShare", \.distil.observableShare, .notNegative,
-            "the same for a second discriminator, which reads statistics of the samples; 0 = none", before: "0.0"),
+            "the same for a second discriminator, which reads statistics of the samples; 0 = none", before: 0),
         ConfigurationKey(
             "distil.coverageShare", \.distil.coverageShare, .notNegative,
             "the same for the energy distance between these statistics and the data's, which keeps rare examples; 0 = none",
-            before: "0.0"),
+            before: 0),
         ConfigurationKey(
             "distil.criticGanWeight", \.distil.criticGanWeight, .notNegative, "weight of the GAN loss for the critic"),
         ConfigurationKey(
@@ -409,11 +409,11 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.emaRamp", \.distil.emaRamp, .any,
             "true = the EMA spans at most about the last twentieth of the updates so far",
-            before: "false"),
+            before: false),
         ConfigurationKey(
             "distil.keepsBest", \.distil.keepsBest, .any,
             "true = compare the EMA with held-out data ten times, and also keep the last one that is not clearly worse than the best",
-            before: "false"),
+            before: false),
         ConfigurationKey(
             "distil.emaFurtherDecays", \.distil.emaFurtherDecays, .decays, "decays of further EMAs to keep"),
         ConfigurationKey(
@@ -444,6 +444,6 @@ extension RunConfiguration {
         ConfigurationKey(
             "evaluate.features", \.evaluate.features, .any,
             "DINOv2 for a second Fréchet distance: a folder, or a name in Hugging Face's cache such as "
-                + "facebook/dinov2-small; empty = none", files: [], before: "\"\""),
+                + "facebook/dinov2-small; empty = none", files: [], before: ""),
     ]
 }
