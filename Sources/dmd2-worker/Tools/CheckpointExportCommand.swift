@@ -55,7 +55,7 @@ struct CheckpointExportCommand: ParsableCommand {
     @Flag(help: "Write numbers of 16 bits, for a file of half the size.")
     var half = false
 
-    @Option(help: "Also write a file with inputs and results of the network, to test other programs.")
+    @Option(help: "Also write a safetensors file with inputs and results of the network, to test other programs.")
     var example: String?
 
     @Flag(help: "Print one JSON object.")
