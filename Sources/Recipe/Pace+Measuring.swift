@@ -95,9 +95,7 @@ extension Pace {
             // Only the first of the timed steps makes pairs, and the others use them again.
             var reusing = run
             reusing.imitate.reuse = 2
-            imitate =
-                try seconds(of: StageFactory(reusing, of: ranks).imitation(of: trained, images.source), .single)
-                + call * Double(run.distil.batch * run.imitationSampler.networkCalls) / Double(run.imitate.reuse)
+            imitate = try seconds(of: StageFactory(reusing, of: ranks).imitation(of: trained, images.source), .single)
         }
         let distillation = try benchmark.makeStage(trained, factory)
         distil = try seconds(of: distillation, .criticAndStudent, longer: 6)

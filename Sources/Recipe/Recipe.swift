@@ -234,15 +234,12 @@ package struct Recipe {
     /// Returns the spectrum of what is left for the student to draw.
     private mutating func chooseBaseline(_ examples: any ExampleSource, count: Int, whole: Spectrum) throws -> Spectrum
     {
-        guard run.network.canHaveBaseline,
-            !givenKeys.contains("network.baseline") || !run.network.baseline.channels.isEmpty
-        else {
-            return whole
-        }
+        let (isGiven, own) = (givenKeys.contains("network.baseline"), run.network.baseline.channels)
+        guard run.network.canHaveBaseline, !isGiven || !own.isEmpty else { return whole }
         let (x, condition) = try examples.examples((0..<examples.count).spread(atMost: count)).batch
         let rows = (0..<condition.count).map { x.samples($0..<$0 + 1).elements }
-        let (channels, residuals) = Baseline.fitted(to: rows, conditions: condition.numbers, run.network)
-        let rest = Spectrum(of: residuals)
+        let channels = isGiven ? own : Baseline.fitted(to: rows, conditions: condition.numbers, run.network)
+        let rest = Spectrum(of: Baseline.residuals(of: rows, conditions: condition.numbers, channels, run.network))
         apply { Rules.setBaseline(&$0, channels, leaving: rest, of: whole) }
         guard !run.network.baseline.channels.isEmpty else { return whole }
         notes.append(
@@ -280,13 +277,15 @@ package struct Recipe {
             : shape.gridSizes.map(String.init).joined(separator: " x ") + " in "
                 + counted(shape.channelCount, "channel")
         let stages = [
-            ("teacher", run.teacher.steps, pace.teacher), ("classifier", run.classifier.steps, pace.classifier),
-            ("imitate", run.imitate.steps, pace.imitate), ("distil", run.distil.studentUpdates, pace.distil),
+            ("teacher", run.teacher.steps, Double(run.teacher.steps) * pace.teacher),
+            ("classifier", run.classifier.steps, Double(run.classifier.steps) * pace.classifier),
+            ("imitate", run.imitate.steps, pace.imitationSeconds(steps: run.imitate.steps, run)),
+            ("distil", run.distil.studentUpdates, Double(run.distil.studentUpdates) * pace.distil),
         ]
         let lengths = stages.filter { $0.2 > 0 }.map {
-            "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: Double($1) * $2))"
+            "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: $2))"
         }
-        let total = stages.reduce(pace.fixed) { $0 + Double($1.1) * $1.2 }
+        let total = stages.reduce(pace.fixed) { $0 + $1.2 }
         let found =
             run.data.calorimeter.isEmpty ? "\(kind) of \(size)" : "showers in the calorimeter \(run.data.calorimeter)"
         return [

@@ -24,7 +24,7 @@ package struct Budget: Sendable, Equatable {
 
 /// The seconds that the parts of a run take, on all its ranks together.
 package struct Pace: Sendable, Equatable {
-    /// One step of each stage that trains.
+    /// One step of each stage that trains; for `imitate` without the teacher's samples.
     package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
     /// One call of the network for one example, and what the classifier takes to describe one.
     package var call = 0.0, judgement = 0.0
@@ -32,6 +32,13 @@ package struct Pace: Sendable, Equatable {
     package var fixed = 0.0
 
     package init() {}
+
+    /// An imitation of so many steps, with the teacher's samples. The last of these may serve fewer steps than the others.
+    package func imitationSeconds(steps: Int, _ run: RunConfiguration) -> Double {
+        guard imitate > 0 else { return 0 }
+        let samples = run.imitate.drawnBatches(inSteps: steps) * run.distil.batch
+        return Double(steps) * imitate + Double(samples) * Double(run.imitationSampler.networkCalls) * call
+    }
 }
 
 /// The settings of a run, as pure functions of its data and its budget. Each rule changes only its own keys.
@@ -168,11 +175,11 @@ package enum Rules {
         run.evaluate.batch = max(batch / microbatches, min(500, max(8, (1 << 15) / shape.count)))
     }
 
-    /// A baseline is used if it leaves less than a third of the deviation.
+    /// A baseline is used if it leaves less than a third of the deviation, or if the user has set it.
     package static func setBaseline(
         _ run: inout RunConfiguration, _ channels: [Baseline.Channel], leaving rest: Spectrum, of whole: Spectrum
     ) {
-        guard rest.deviation < whole.deviation / 3 else { return }
+        guard rest.deviation < whole.deviation / 3 || !run.network.baseline.channels.isEmpty else { return }
         run.network.baseline.channels = channels.map {
             .init(map: $0.map, factor: rounded($0.factor, digits: 6), offset: rounded($0.offset, digits: 6))
         }
@@ -276,42 +283,44 @@ package enum Rules {
             + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
         let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
         var rest = training
-        func set(_ key: String, _ length: inout Int, _ interval: inout Int, share: Double, _ seconds: Double) {
-            guard seconds > 0 else { return }
-            if !isGiven(key) { length = steps(in: share * training, seconds) }
-            rest -= Double(length) * seconds
-            interval = steps(in: min(600, max(20, budget.seconds / 20)), seconds)
-        }
-        var (teacher, imitate, distil, never) = (run.teacher, run.imitate, run.distil, 0)
-        set("teacher.steps", &teacher.steps, &run.teacher.checkpointEverySteps, share: teacherShare, pace.teacher)
-        set(
-            "classifier.steps", &run.classifier.steps, &never,
-            share: min(classifierShare, mostClassifierSteps * pace.classifier / training), pace.classifier)
-        set(
-            "imitate.steps", &imitate.steps, &run.imitate.checkpointEverySteps,
-            share: run.network.backbone == .rings
-                ? showerImitationShare : imitate.distance == .detail ? detailImitationShare : imitationShare,
-            pace.imitate)
-        if imitate.distance == .detail, !isGiven("imitate.steps") {
-            // The pace counts on each pair serving all its steps, but the last ones may not.
-            let planned = Double(imitate.steps) * pace.imitate
-            let pairs = pace.call * Double(distil.batch * run.imitationSampler.networkCalls)
-            let update = pace.imitate - pairs / Double(imitate.reuse)
-            while imitate.steps > 1, Double(imitate.steps) * update + Double(imitate.drawnBatches) * pairs > planned {
-                imitate.steps -= 1
+        typealias Count = WritableKeyPath<RunConfiguration, Int>
+        func set(_ key: String, _ length: Count, _ interval: Count?, share: Double, _ seconds: (_ steps: Int) -> Double)
+        {
+            guard seconds(1) > 0 else { return }
+            if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: seconds) }
+            rest -= seconds(run[keyPath: length])
+            if let interval {
+                run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
             }
         }
+        set("teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare) {
+            Double($0) * pace.teacher
+        }
+        let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
+        set("classifier.steps", \.classifier.steps, nil, share: classifying) { Double($0) * pace.classifier }
+        let imitating =
+            run.network.backbone == .rings
+            ? showerImitationShare : run.imitate.distance == .detail ? detailImitationShare : imitationShare
+        set("imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating) { [run] in
+            pace.imitationSeconds(steps: $0, run)
+        }
         set(
-            "distil.studentUpdates", &distil.studentUpdates, &run.distil.checkpointEverySteps,
-            share: max(0.1, rest / training), pace.distil)
-        (run.teacher.steps, run.imitate.steps, run.distil.studentUpdates) = (
-            teacher.steps, imitate.steps, distil.studentUpdates
-        )
+            "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,
+            share: max(0.1, rest / training)
+        ) {
+            Double($0) * pace.distil
+        }
     }
 
     /// The steps that fit into a time, to two digits, and at least one.
     package static func steps(in seconds: Double, _ each: Double) -> Int {
         max(1, Int(rounded(min(1e9, seconds / each))))
+    }
+
+    /// The same for steps of unequal length, by bisection.
+    private static func steps(in seconds: Double, taking total: (_ steps: Int) -> Double) -> Int {
+        let most = (0..<30).reversed().reduce(1) { total($0 + 1 << $1) <= seconds ? $0 + 1 << $1 : $0 }
+        return Int(rounded(Double(most)))
     }
 
     /// So that people can read and type it.

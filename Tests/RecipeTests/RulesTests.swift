@@ -118,6 +118,17 @@ struct RulesTests {
         #expect(run.network.directStudent == (rest == 0.05) && run.distil.studentSigmas == [rest == 0.05 ? 0.1 : 2])
     }
 
+    @Test("A baseline that the user has set gets its deviation, however little it explains")
+    func givenBaseline() {
+        var run = RunConfiguration(name: "")
+        let (own, whole) = (
+            [Baseline.Channel(map: 0, factor: 1, offset: 0)], Spectrum(deviation: 1, leadingDeviation: 9)
+        )
+        run.network.baseline.channels = own
+        Rules.setBaseline(&run, own, leaving: Spectrum(deviation: 0.6, leadingDeviation: 2), of: whole)
+        #expect(run.network.drawnDeviation == 0.6)
+    }
+
     @Test("A student of several calls has half the rate, and its critic the same")
     func ratesOfCalls() {
         let runs = [[3.0], [3, 1]].map { sigmas in
@@ -135,10 +146,19 @@ struct RulesTests {
         (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
         Rules.setLengths(&run, pace, exampleCount: 1000, Self.tenMinutes, isGiven: given.contains)
         let training =
-            Double(run.teacher.steps) * 0.02 + Double(run.imitate.steps) * 0.03 + Double(run.distil.studentUpdates)
+            Double(run.teacher.steps) * 0.02 + pace.imitationSeconds(steps: run.imitate.steps, run) + Double(
+                run.distil.studentUpdates)
             * 0.1
         #expect((540...580).contains(training), "\(training)")
         #expect((run.teacher.steps == 1500) == !given.isEmpty)
+    }
+
+    @Test("A short imitation pays for the teacher's samples in each step")
+    func shortImitation() {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (run.teacher.sampler, run.imitate.teacherSteps, run.imitate.reuse, run.distil.batch) = (.ddim, 8, 4, 16)
+        (pace.imitate, pace.call) = (1, 1.0 / 16)
+        #expect([10, 32, 128, 129].map { pace.imitationSeconds(steps: $0, run) } == [90, 288, 384, 393])
     }
 
     @Test("A long run of showers has lower rates", arguments: [(5700, 6e-4, 2e-3), (21_000, 3e-4, 1e-3)])

@@ -23,9 +23,9 @@ package struct Baseline: Sendable, Equatable, Codable {
     package var deviation = 1.0
 
     /// Least squares, with the best map for each channel. Traps: without maps.
-    package static func fitted(to examples: [[Float]], conditions: [[Float]], _ network: NetworkConfiguration) -> (
-        channels: [Channel], residuals: [[Float]]
-    ) {
+    package static func fitted(to examples: [[Float]], conditions: [[Float]], _ network: NetworkConfiguration)
+        -> [Channel]
+    {
         func centred(_ numbers: [Float]) -> (mean: Double, rest: [Double]) {
             let mean = numbers.reduce(0) { $0 + Double($1) } / Double(numbers.count)
             return (mean, numbers.map { Double($0) - mean })
@@ -43,8 +43,15 @@ package struct Baseline: Sendable, Equatable, Codable {
                 best[index] = (explained, Channel(map: map, factor: factor, offset: y.mean - factor * x.mean))
             }
         }
-        let guess = network.sparseMap(of: best.map(\.channel))
-        return (best.map(\.channel), zip(examples, conditions).map { zip($0, guess($1)).map(-) })
+        return best.map(\.channel)
+    }
+
+    /// The examples minus their guesses.
+    package static func residuals(
+        of examples: [[Float]], conditions: [[Float]], _ channels: [Channel], _ network: NetworkConfiguration
+    ) -> [[Float]] {
+        let guess = network.sparseMap(of: channels)
+        return zip(examples, conditions).map { zip($0, guess($1)).map(-) }
     }
 }
 

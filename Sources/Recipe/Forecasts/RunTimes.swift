@@ -93,7 +93,9 @@ struct RunTimes {
     func imitationStep(ranks: Int) -> Step {
         let microbatches = configuration.distil.microbatches
         var step = steps(of: .imitate, [.single: 1], microbatches: microbatches, ranks: ranks)
-        let calls = Double(configuration.imitationSampler.networkCalls) / Double(configuration.imitate.reuse)
+        let count = max(1, configuration.imitate.steps)
+        let drawingShare = Double(configuration.imitate.drawnBatches(inSteps: count)) / Double(count)
+        let calls = drawingShare * Double(configuration.imitationSampler.networkCalls)
         step.passes += crowding(ranks) * own(microbatches, ranks) * calls * seconds[.studentCall, default: 0]
         return step
     }

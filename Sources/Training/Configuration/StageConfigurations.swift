@@ -128,8 +128,8 @@ package struct ImitationConfiguration: Sendable, Equatable {
     /// Steps take turns among so many batches of pairs.
     static let batchesInTurn = 32
 
-    /// The batches that the teacher draws in the whole stage.
-    package var drawnBatches: Int {
+    /// The batches that the teacher draws.
+    package func drawnBatches(inSteps steps: Int) -> Int {
         let (rounds, rest) = steps.quotientAndRemainder(dividingBy: Self.batchesInTurn * reuse)
         return rounds * Self.batchesInTurn + min(rest, Self.batchesInTurn)
     }
