@@ -12,13 +12,15 @@ import Foundation
 /// training.
 ///
 /// A convention's *score* is the geometric mean of the ratios of a ``TeacherTrial``. Scores alone mistake a wrong scale for another
-/// convention, so the teacher's own samples say which scale it knows.
+/// convention, and a schedule for one with other last steps. So the teacher's own samples must agree with a cure.
 struct ConventionCheck {
     let teacher: FrozenTeacher
     let data: LabelledImages
 
     /// A wrong kind of output scores at least 1.6 times worse than the right one. Schedules can be as little as 2% apart.
     private static let clearFactor = 1.3, doubtfulFactor = 1.05
+    /// Factors between the deviations of samples and data: the most that a weak teacher has, and a good one.
+    private static let widestSpread = 1.65, closeSpread = 1.3
 
     private var stated: Preconditioning { teacher.denoiser.preconditioning }
     /// Large networks are tried on fewer examples, and with other conventions only if something is wrong.
@@ -36,35 +38,43 @@ struct ConventionCheck {
         let (own, real) = (
             score(stated, data), PixelSpread(some.batch.condition.hasDetails ? some.pixels : data.pixels)
         )
-        let drawn = PixelSpread(samples(for: some.batch.condition).elements)
-        let factor = (drawn.variance / real.variance).squareRoot()
-        let areAlike =
-            (0.6...1.65).contains(factor)
-            && abs(drawn.mean - real.mean) < 0.8 * min(drawn.variance, real.variance).squareRoot()
+        let drawn = samples(stated, some.batch.condition)
+        let (areAlike, areClose) = (
+            drawn.isLike(real, within: Self.widestSpread), drawn.isLike(real, within: Self.closeSpread)
+        )
+        let other = isLarge && areAlike && own < 0.5 ? (convention: stated, score: own) : best(on: data)
+        let spread = other.convention.schedule == stated.schedule ? Self.widestSpread : Self.closeSpread
+        let otherFits =
+            other.score < 1.1 && own > Self.doubtfulFactor * other.score
+            && samples(other.convention, some.batch.condition).isLike(real, within: spread)
         let moments = "its samples have \(drawn.text), the data \(real.text)"
-        if !areAlike, factor.isNormal {
-            let shift = drawn.mean - factor * real.mean
-            let scaled = data.scaled(by: factor, adding: shift)
-            if case let score = score(stated, scaled), score < 1, score < Self.doubtfulFactor * best(on: scaled).score {
-                return failed(
-                    "the teacher has learnt other numbers than the data: \(moments)",
-                    "scale the data as in its training, which is about \(NumberText.figure(factor)) x \(shift < 0 ? "-" : "+") \(NumberText.figure(abs(shift)))"
-                )
-            }
+        if !areAlike, let scaling = scaling(from: real, to: drawn, scoringBelow: otherFits ? min(1, other.score) : 1) {
+            return failed(
+                "the teacher has learnt other numbers than the data: \(moments)",
+                "scale the data as in its training, which is about \(scaling)")
         }
         let fact =
-            "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network"
-        let other = isLarge && areAlike && own < 0.5 ? (convention: stated, score: own) : best(on: data)
+            "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network; \(moments)"
         let proposal = "\(other.convention.keys) give \(NumberText.figure(other.score))"
-        if other.score < 1.1, own > Self.clearFactor * other.score {
-            return failed(fact, "\(proposal), and are likely right")
+        let general =
+            "check both keys (a schedule of your own is given by its betas), and that weights and data are those of its training"
+        guard areAlike, own < Self.clearFactor * min(1, other.score) else {
+            return failed(fact, otherFits ? "\(proposal), and are likely right" : general)
         }
-        guard areAlike, own < Self.clearFactor else {
-            return failed("\(fact); \(moments)", "check both keys, and that the data are scaled as in its training")
-        }
-        return own > Self.doubtfulFactor * other.score
-            ? Finding(.warning, "teacher", fact, advice: "check them, since \(proposal)")
-            : Finding(.ok, "teacher", "\(fact); \(moments)")
+        return otherFits || !areClose
+            ? Finding(.warning, "teacher", fact, advice: otherFits ? "check them, since \(proposal)" : general)
+            : Finding(.ok, "teacher", fact)
+    }
+
+    /// The formula that gives the data the moments of the samples, if the stated convention is the best one then.
+    private func scaling(from real: PixelSpread, to drawn: PixelSpread, scoringBelow limit: Double) -> String? {
+        let factor = (drawn.variance / real.variance).squareRoot()
+        let shift = drawn.mean - factor * real.mean
+        let scaled = data.scaled(by: factor, adding: shift)
+        guard factor.isNormal, case let score = score(stated, scaled), score < limit,
+            score < Self.doubtfulFactor * best(on: scaled).score
+        else { return nil }
+        return "\(NumberText.figure(factor)) x \(shift < 0 ? "-" : "+") \(NumberText.figure(abs(shift)))"
     }
 
     private var examplesAreIndependent: Bool {
@@ -80,19 +90,23 @@ struct ConventionCheck {
     }
 
     /// Their levels do not depend on the scale of the data.
-    private func samples(for condition: Condition) -> Tensor {
-        let denoiser = teacher.denoiser
+    private func samples(_ convention: Preconditioning, _ condition: Condition) -> PixelSpread {
+        let denoiser = denoiser(convention)
         let top = denoiser.schedule.samplingSigmas(2)[0]
-        let first = stated.prediction == .denoiser ? top : min(top, 40)
+        let first = convention.prediction == .denoiser ? top : min(top, 40)
         let sigmas = Set((0..<12).map { denoiser.known(first * pow(1e-3, Float($0) / 11)) }).sorted(by: >)
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(
             denoiser.shape(condition.count), step: 0, firstSample: 0)
-        return DDIMSampler(sigmas: sigmas + [0], extrapolates: true).sample(
-            denoiser, teacher.weights, noise: noise, condition: condition)
+        let sampler = DDIMSampler(sigmas: sigmas + [0], extrapolates: true)
+        return PixelSpread(sampler.sample(denoiser, teacher.weights, noise: noise, condition: condition).elements)
+    }
+
+    private func denoiser(_ convention: Preconditioning) -> Denoiser {
+        Denoiser(teacher.denoiser.backbone, convention, imageShape: teacher.denoiser.imageShape)
     }
 
     private func score(_ convention: Preconditioning, _ data: LabelledImages) -> Double {
-        let denoiser = Denoiser(teacher.denoiser.backbone, convention, imageShape: teacher.denoiser.imageShape)
+        let denoiser = denoiser(convention)
         let deviation = Float(PixelSpread(data.pixels).variance.squareRoot())
         let sigmas = [0.15, 0.4, 1, 2.5].map { $0 * deviation }.map {
             abs(denoiser.known($0) / $0 - 1) < 0.3 ? denoiser.known($0) : $0
@@ -130,6 +144,11 @@ extension Preconditioning {
 }
 
 extension PixelSpread {
+    fileprivate func isLike(_ other: Self, within factor: Double) -> Bool {
+        (1 / factor...factor).contains((variance / other.variance).squareRoot())
+            && abs(mean - other.mean) < 0.8 * min(variance, other.variance).squareRoot()
+    }
+
     fileprivate var text: String {
         "the mean \(NumberText.figure(mean)) and the deviation \(NumberText.figure(variance.squareRoot()))"
     }
