@@ -68,7 +68,7 @@ package enum Rules {
         -> NetworkConfiguration
     {
         let isRow = shape.gridSizes.isEmpty
-        let mostOperations = usualOperations(network, shape) * budget.scale.squareRoot()
+        let mostOperations = usualOperations(network, isRow: isRow) * budget.scale.squareRoot()
         let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
         let candidates = (0..<16).lazy.map { size in
             network.backbone == .rings
@@ -135,8 +135,8 @@ package enum Rules {
     }
 
     /// What one call for one example may cost in ten minutes on two cores.
-    private static func usualOperations(_ network: NetworkConfiguration, _ shape: ExampleShape) -> Double {
-        network.backbone == .rings ? 7e7 : shape.gridSizes.isEmpty ? 6e5 : 3.8e7
+    private static func usualOperations(_ network: NetworkConfiguration, isRow: Bool) -> Double {
+        network.backbone == .rings ? 7e7 : isRow ? 6e5 : 3.8e7
     }
 
     /// The floating-point operations of one call for one example.
@@ -158,14 +158,15 @@ package enum Rules {
 
     /// Batches, and the parts in which ranks share them. There are at least four parts, so that a run can take more ranks.
     ///
-    /// A batch grows with the root of the examples that the time allows. A given teacher may be far larger than the rules would make it.
+    /// A batch grows with the root of the examples that the time allows. A given teacher may be far larger than the rules would make it,
+    /// or as cheap as a network for rows, so that a small batch would take less time than the optimiser.
     package static func setBatches(_ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
         let microbatches = powerOfTwo(atLeast: Double(max(4, run.launch.ranks)))
-        let (usual, leastPart) =
-            run.network.backbone == .rings ? (16.0, 4) : shape.gridSizes.isEmpty ? (512.0, 32) : (32.0, 4)
-        let cost = max(
-            budget.scale.squareRoot(), operations(of: Denoiser(run.network)) / usualOperations(run.network, shape))
+        let work = operations(of: Denoiser(run.network))
+        let isRow = shape.gridSizes.isEmpty || run.teacher.isONNX && work < 5e6
+        let (usual, leastPart) = run.network.backbone == .rings ? (16.0, 4) : isRow ? (512.0, 32) : (32.0, 4)
+        let cost = max(budget.scale.squareRoot(), work / usualOperations(run.network, isRow: isRow))
         let batch = max(powerOfTwo(atLeast: 0.7 * usual * (budget.scale / cost).squareRoot()), leastPart * microbatches)
         (run.teacher.batch, run.teacher.microbatches) = (batch, microbatches)
         (run.distil.batch, run.distil.microbatches) = (batch, microbatches)
@@ -207,9 +208,7 @@ package enum Rules {
         run.distil.studentSigmas = (0..<calls).map {
             rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
         }
-        let cancelsInput =
-            [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
-            && !run.network.exampleShape.gridSizes.isEmpty
+        let cancelsInput = [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
         run.network.directStudent = run.network.backbone == .onnx && calls == 1 && (cancelsInput || hasBaseline)
     }
 

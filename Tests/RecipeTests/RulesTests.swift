@@ -68,6 +68,17 @@ struct RulesTests {
         #expect(batch(networkOf: Budget(seconds: 36000, cores: 4096), night) == 16)
     }
 
+    @Test("An ONNX teacher that is as cheap as a network for rows has their batch")
+    func batchOfCheapTeacher() {
+        let batches = [[24], [1, 32, 32]].map { sizes in
+            var run = RunConfiguration(name: "")
+            (run.network, run.teacher.weights) = (Self.network(sizes), "model.onnx")
+            Rules.setBatches(&run, ExampleShape(arraySizes: [2, 12]), Self.tenMinutes)
+            return run.distil.batch
+        }
+        #expect(batches == [512, 32])
+    }
+
     @Test("Rows are whitened fully, and maps the less the emptier they are")
     func whitening() {
         let (row, map) = (ExampleShape(arraySizes: [10]), ExampleShape(arraySizes: [1, 32, 32]))
