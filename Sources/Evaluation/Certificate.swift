@@ -79,6 +79,10 @@ package struct Certificate: Codable, Sendable, Equatable {
     /// What would bring a student that is easily told from the data nearer to them; nil for others.
     package func advice(besideTeacher teacher: Certificate?) -> String? {
         guard let teacher = teacher?.separability, separability.lowest > Self.mostConclusiveAUC else { return nil }
+        if teacher.lowest > 0.9 {
+            return
+                "The teacher itself is far from the data: train it longer, or check a given one's prediction and schedule."
+        }
         return separability.lowest > teacher.highest
             ? "The teacher is nearer to the data: give the student more time, or more calls."
             : "The teacher is not clearly nearer to the data: more time can help the student, and so can a better teacher."

@@ -166,6 +166,7 @@ struct ConfigurationFaultTests {
                 "network: {noiseSchedule: sigmoid}",
                 "\"sigmoid\" is not a noise schedule (karras, stableDiffusion, ddpm, cosine, flow)"
             ),
+            ("network: {noiseSchedule: betas 0.1 2 80}", "not alphas, their products or sigmas"),
             ("network: {conditional: 1}", "\"1\" is not true or false; use true"),
             ("network: {type: unet}", "\"unet\" is not a known network (adm, ddpmpp, ncsnpp, mlp"),
         ])

@@ -58,7 +58,9 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
         self.followsByDefault = followsByDefault
         read = { node, configuration in
             let cure = "use \(Configuration.example[keyPath: path].yaml) (\(meaning))"
-            guard let value = Value(node: node) else { return "\(excerpt(of: node)) is not \(Value.kind); \(cure)" }
+            guard let value = Value(node: node) else {
+                return "\(excerpt(of: node)) is not \(Value.kind); \(Value.cure(for: node) ?? cure)"
+            }
             if let problem = rule.problem(value) { return "\(problem); \(cure)" }
             configuration[keyPath: path] = value
             return nil
@@ -145,7 +147,8 @@ package enum SettingBinding: Sendable, Equatable {
 /// A YAML value as an error message shows it.
 private func excerpt(of node: Node) -> String {
     switch node {
-    case .scalar(let scalar): scalar.string.isEmpty ? "nothing" : "\"\(scalar.string)\""
+    case .scalar(let scalar):
+        scalar.string.isEmpty ? "nothing" : "\"\(scalar.string.prefix(80))\(scalar.string.count > 80 ? "..." : "")\""
     case .sequence(let sequence): "[" + sequence.map(excerpt(of:)).joined(separator: ", ") + "]"
     case .mapping: "a section"
     case .alias: "an alias"

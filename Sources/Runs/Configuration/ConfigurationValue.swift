@@ -10,6 +10,9 @@ package protocol ConfigurationValue: Sendable, Equatable {
     /// The value of a YAML node, or nil if the node holds something else.
     init?(node: Node)
 
+    /// What to do about such a node, if that is known better than by the key's example.
+    static func cure(for node: Node) -> String?
+
     /// The value in YAML, on one line.
     var yaml: String { get }
 
@@ -21,6 +24,7 @@ package protocol ConfigurationValue: Sendable, Equatable {
 }
 
 extension ConfigurationValue {
+    package static func cure(for node: Node) -> String? { nil }
     package func isSame(as other: Self) -> Bool { self == other }
     package func withPaths(_ place: (String) -> String) -> Self { self }
 }

@@ -17,6 +17,11 @@ extension Prediction: ConfigurationValue {
 
 extension NoiseSchedule: ConfigurationValue {
     package static var kind: String { "a noise schedule (\(allCases.map(\.rawValue).joined(separator: ", ")))" }
+
+    package static func cure(for node: Node) -> String? {
+        node.string?.hasPrefix("betas") == true
+            ? "give each step's beta, above 0 and below 1, not alphas, their products or sigmas" : nil
+    }
 }
 
 extension Baseline.Channel: ConfigurationListElement {

@@ -106,8 +106,8 @@ class Student:
 
         def draw(*inputs: Data) -> Data:
             noises, conditions = inputs[: len(calls)], inputs[len(calls) :]
-            if len(noises) < len(calls) or any(noise.shape != noises[0].shape for noise in noises):
-                raise Error(f"give noise for each call ({len(calls)}), and then the conditions")
+            if len(noises) < len(calls) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
+                raise Error(f"give a tensor of noise for each call ({len(calls)}), and then the conditions")
             y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
             for c, noise in zip(calls, noises, strict=True):
                 x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
