@@ -276,16 +276,15 @@ package struct Recipe {
             ? counted(run.network.imageChannels, "number")
             : shape.gridSizes.map(String.init).joined(separator: " x ") + " in "
                 + counted(shape.channelCount, "channel")
-        let stages = [
-            ("teacher", run.teacher.steps, Double(run.teacher.steps) * pace.teacher),
-            ("classifier", run.classifier.steps, Double(run.classifier.steps) * pace.classifier),
-            ("imitate", run.imitate.steps, pace.imitationSeconds(steps: run.imitate.steps, run)),
-            ("distil", run.distil.studentUpdates, Double(run.distil.studentUpdates) * pace.distil),
+        let steps: [(RunStage, Int)] = [
+            (.teacher, run.teacher.steps), (.classifier, run.classifier.steps), (.imitate, run.imitate.steps),
+            (.distil, run.distil.studentUpdates),
         ]
-        let lengths = stages.filter { $0.2 > 0 }.map {
+        let stages = steps.map { (name: $0.rawValue, steps: $1, seconds: pace.seconds(of: $0, steps: $1, run)) }
+        let lengths = stages.filter { $0.seconds > 0 }.map {
             "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: $2))"
         }
-        let total = stages.reduce(pace.fixed) { $0 + $1.2 }
+        let total = stages.reduce(pace.fixed) { $0 + $1.seconds }
         let found =
             run.data.calorimeter.isEmpty ? "\(kind) of \(size)" : "showers in the calorimeter \(run.data.calorimeter)"
         return [

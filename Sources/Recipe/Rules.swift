@@ -1,7 +1,7 @@
 import DMDDiffusion
 import DMDKernels
 package import DMDModels
-import DMDRuns
+package import DMDRuns
 import DMDTensors
 package import DMDTraining
 import Foundation
@@ -33,11 +33,20 @@ package struct Pace: Sendable, Equatable {
 
     package init() {}
 
-    /// An imitation of so many steps, with the teacher's samples. The last of these may serve fewer steps than the others.
-    package func imitationSeconds(steps: Int, _ run: RunConfiguration) -> Double {
-        guard imitate > 0 else { return 0 }
+    /// The time of so many steps of a stage; 0 for one that does not train in this run.
+    package func seconds(of stage: RunStage, steps: Int, _ run: RunConfiguration) -> Double {
+        let each =
+            switch stage {
+            case .teacher: teacher
+            case .classifier: classifier
+            case .imitate: imitate
+            case .distil: distil
+            default: 0.0
+            }
+        guard stage == .imitate, each > 0 else { return Double(steps) * each }
+        // The teacher's last samples may serve fewer steps than the others.
         let samples = run.imitate.drawnBatches(inSteps: steps) * run.distil.batch
-        return Double(steps) * imitate + Double(samples) * Double(run.imitationSampler.networkCalls) * call
+        return Double(steps) * each + Double(samples) * Double(run.imitationSampler.networkCalls) * call
     }
 }
 
@@ -274,7 +283,7 @@ package enum Rules {
     ) {
         let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
         if !isGiven("evaluate.images") {
-            run.evaluate.images = min(5000, max(300, steps(in: drawingShare * budget.seconds, drawing)))
+            run.evaluate.images = min(5000, max(300, steps(in: drawingShare * budget.seconds) { Double($0) * drawing }))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
         let evaluation =
@@ -283,41 +292,30 @@ package enum Rules {
         let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
         var rest = training
         typealias Count = WritableKeyPath<RunConfiguration, Int>
-        func set(_ key: String, _ length: Count, _ interval: Count?, share: Double, _ seconds: (_ steps: Int) -> Double)
-        {
+        func set(_ stage: RunStage, _ key: String, _ length: Count, _ interval: Count?, share: Double) {
+            let seconds = { [run] in pace.seconds(of: stage, steps: $0, run) }
             guard seconds(1) > 0 else { return }
             if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: seconds) }
             rest -= seconds(run[keyPath: length])
+            // An imitation's first steps are its dearest, so no interval takes longer than this one.
             if let interval {
                 run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
             }
         }
-        set("teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare) {
-            Double($0) * pace.teacher
-        }
+        set(.teacher, "teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare)
         let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
-        set("classifier.steps", \.classifier.steps, nil, share: classifying) { Double($0) * pace.classifier }
+        set(.classifier, "classifier.steps", \.classifier.steps, nil, share: classifying)
         let imitating =
             run.network.backbone == .rings
             ? showerImitationShare : run.imitate.distance == .detail ? detailImitationShare : imitationShare
-        set("imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating) { [run] in
-            pace.imitationSeconds(steps: $0, run)
-        }
+        set(.imitate, "imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating)
         set(
-            "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,
-            share: max(0.1, rest / training)
-        ) {
-            Double($0) * pace.distil
-        }
+            .distil, "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,
+            share: max(0.1, rest / training))
     }
 
-    /// The steps that fit into a time, to two digits, and at least one.
-    package static func steps(in seconds: Double, _ each: Double) -> Int {
-        max(1, Int(rounded(min(1e9, seconds / each))))
-    }
-
-    /// The same for steps of unequal length, by bisection.
-    private static func steps(in seconds: Double, taking total: (_ steps: Int) -> Double) -> Int {
+    /// The steps that fit into a time, to two digits, and at least one. They can differ in length, hence the bisection.
+    package static func steps(in seconds: Double, taking total: (_ steps: Int) -> Double) -> Int {
         let most = (0..<30).reversed().reduce(1) { total($0 + 1 << $1) <= seconds ? $0 + 1 << $1 : $0 }
         return Int(rounded(Double(most)))
     }

@@ -157,7 +157,7 @@ struct RulesTests {
         (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
         Rules.setLengths(&run, pace, exampleCount: 1000, Self.tenMinutes, isGiven: given.contains)
         let training =
-            Double(run.teacher.steps) * 0.02 + pace.imitationSeconds(steps: run.imitate.steps, run) + Double(
+            Double(run.teacher.steps) * 0.02 + pace.seconds(of: .imitate, steps: run.imitate.steps, run) + Double(
                 run.distil.studentUpdates)
             * 0.1
         #expect((540...580).contains(training), "\(training)")
@@ -169,7 +169,7 @@ struct RulesTests {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
         (run.teacher.sampler, run.imitate.teacherSteps, run.imitate.reuse, run.distil.batch) = (.ddim, 8, 4, 16)
         (pace.imitate, pace.call) = (1, 1.0 / 16)
-        #expect([10, 32, 128, 129].map { pace.imitationSeconds(steps: $0, run) } == [90, 288, 384, 393])
+        #expect([10, 32, 128, 129].map { pace.seconds(of: .imitate, steps: $0, run) } == [90, 288, 384, 393])
     }
 
     @Test("A long run of showers has lower rates", arguments: [(5700, 6e-4, 2e-3), (21_000, 3e-4, 1e-3)])

@@ -88,7 +88,8 @@ struct ChooseCommand: ParsableCommand {
                 configuration: layout.path, overrides: overrides, notes: minutes < record.minutes ? [note] : [])
         }
         let updates =
-            record.studentUpdates + Rules.steps(in: 60 * (minutes - record.minutes), record.secondsPerStudentUpdate)
+            record.studentUpdates
+            + Rules.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
         return ChosenRun(
             configuration: layout.path, overrides: overrides + ["distil.studentUpdates=\(updates)"], notes: [])
     }
