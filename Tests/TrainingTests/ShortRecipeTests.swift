@@ -88,7 +88,7 @@ struct ShortRecipeTests {
 
     @Test("A later student replaces the kept one, unless it is clearly further from the data than the nearest so far")
     func best() throws {
-        let configuration = TinyRun { $0.distil.keepsBest = true }.configuration
+        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.student) = (true, .best) }.configuration
         let factory = StageFactory(configuration)
         let stage = try factory.distillation(
             of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
@@ -101,6 +101,7 @@ struct ShortRecipeTests {
             return stage.state["best.updates"]
         }
         #expect(kept == [0, 1, 1, 3, 3])
+        #expect(stage.result.onHost.pointer[0] == 3 && stage.progress?.weights.onHost.pointer[0] == 4)
     }
 
     @Test("The C file of a student of whitened series makes the library's samples")

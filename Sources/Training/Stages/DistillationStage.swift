@@ -235,7 +235,10 @@ package final class DistillationStage: TrainingStage {
         turns[microbatch] = turn
     }
 
-    package var progressSampler: StudentSampler? { sampler }
+    /// The best student can be a tenth of the stage old, and would hide a collapse.
+    package var progress: (sampler: StudentSampler, weights: OwnedValues)? {
+        (sampler, evaluated == .best ? average : result)
+    }
 
     /// How the student samples.
     package var sampler: StudentSampler { step.sampler }

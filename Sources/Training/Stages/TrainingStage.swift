@@ -108,8 +108,8 @@ package protocol TrainingStage: AnyObject {
     /// The weights of its first network to use in the end. By default they are the moving average, if it keeps one.
     var result: OwnedValues { get }
 
-    /// Draws images with the result, to show the progress of the stage. Nil if it trains no network that draws.
-    var progressSampler: StudentSampler? { get }
+    /// What draws images that show the progress of the stage. Nil if it trains no network that draws.
+    var progress: (sampler: StudentSampler, weights: OwnedValues)? { get }
 }
 
 extension TrainingStage {
@@ -165,5 +165,5 @@ extension TrainingStage {
 
     package var result: OwnedValues { networks[0].optimizer.average ?? networks[0].optimizer.master }
 
-    package var progressSampler: StudentSampler? { nil }
+    package var progress: (sampler: StudentSampler, weights: OwnedValues)? { nil }
 }

@@ -311,10 +311,10 @@ package final class Worker {
     /// Draws samples that show the progress of a stage, named after the step of its checkpoint. Does nothing if the kind
     /// of data has no such samples, or if the stage trains no network that draws. Collective.
     private func drawSamples(of stage: some TrainingStage, _ steps: StageSteps, step: Int) throws {
-        guard let sampler = stage.progressSampler, let sheet = try kind.sampleSheet(of: stage.images.source) else {
+        guard let (sampler, values) = stage.progress, let sheet = try kind.sampleSheet(of: stage.images.source) else {
             return
         }
-        let (weights, writer) = (try steps.result(), SampleWriter(kind: kind))
+        let (weights, writer) = (try steps.whole(values, of: 0), SampleWriter(kind: kind))
         let pictures = try writer.pictures(sheet, batch: stage.microbatchSize, sharedWork) {
             sampler.sample(weights, condition: $0, noise: $1)
         }
