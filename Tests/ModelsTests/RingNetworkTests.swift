@@ -137,10 +137,10 @@ struct RingNetworkTests {
         #expect(own[3] - own[1] > 0.8, "\(own)")
     }
 
-    @Test("A drawn layer can have two modes, and one that is never hit stays empty")
-    func twoModes() throws {
+    @Test("A drawn layer can have two modes, and one that is never hit stays empty", arguments: 0..<6)
+    func twoModes(seed: Int) throws {
         let showers = (0..<2000).map { number -> [Float] in
-            let z = Self.normal(2, seed: UInt64(number))
+            let z = Self.normal(2, seed: UInt64(10_000 * seed + number))
             return [(number % 3 == 0 ? 20 : 2) * exp(0.15 * z[0]), 0, 1000 * exp(0.2 * z[1])]
         }
         let transform = try ArrayTransform(

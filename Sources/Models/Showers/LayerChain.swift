@@ -74,6 +74,8 @@ extension LayerChain {
     private static let decayEpochs: Float = 10, peakRate: Float = 1e-2
     /// Bounds 1 / deviation in the gradient by a mean. A layer that the others determine would otherwise drown them.
     private static let mostFactor = 8.0
+    /// Below it, a deviation is only pushed up. That of a determined layer would fall without end, and take the hidden units with it.
+    private static let leastLogDeviation: Float = -3.5
 
     /// Maximises the likelihood of the showers' numbers.
     init(_ showers: [(whole: Whole, numbers: [Float])]) {
@@ -123,11 +125,13 @@ extension LayerChain {
     private static func differentiate(_ outputs: UnsafeMutablePointer<Float>, _ z: Float, _ limit: Float) {
         func density(_ u: Double) -> Double { exp(-u * u / 2) / (2 * .pi).squareRoot() }
         func component(_ index: Int) -> (p: Double, byMean: Double, byDeviation: Double) {
-            let factor = exp(-Double(max(-5, outputs[3 + index])))
+            let factor = exp(-Double(max(leastLogDeviation, outputs[3 + index])))
             let u = min(12, max(-12, Double(max(z, limit) - outputs[index]) * factor))
             let p = z < limit ? NormalDistribution.share(below: u) : density(u) * factor
             let slope = z < limit ? -density(u) / p : u
-            return (p, -slope * min(mostFactor, factor), (z < limit ? 0 : 1) - slope * u)
+            let byDeviation = (z < limit ? 0 : 1) - slope * u
+            let mayFall = outputs[3 + index] > leastLogDeviation
+            return (p, -slope * min(mostFactor, factor), mayFall ? byDeviation : min(0, byDeviation))
         }
         func threshold(_ index: Int) -> (share: Double, density: Double) {
             let t = Double(min(6, max(-6, outputs[6 + index])))
