@@ -58,6 +58,8 @@ extension ProgramTests {
             #expect(repeated == (place == .removal ? nil : published.contains(place) ? 10 : 5))
             let left = try FileManager.default.contentsOfDirectory(atPath: sandbox.runFolder + "/checkpoints/distil")
             #expect(left.sorted() == ["step-00000010", "step-00000012"])
+            let all = try FileManager.default.subpathsOfDirectory(atPath: sandbox.runFolder + "/checkpoints")
+            #expect(all.filter { $0.contains(".outdated-") } == [])
         }
 
         @Test(

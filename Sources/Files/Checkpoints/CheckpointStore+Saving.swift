@@ -134,9 +134,7 @@ extension CheckpointStore {
     @discardableResult
     package func removeOutdated(after step: Int, launchNumber: Int) throws(CheckpointError) -> [RejectedCheckpoint] {
         try reach(.retention, step: step, launchNumber: launchNumber)
-        for name in try DurableFolder.names(in: folder) where name.hasPrefix(Self.outdatedPrefix) {
-            try DurableFolder.remove(path(name))
-        }
+        try completeInterruptedRemovals()
         let best = try best()?.manifest.step
         let steps = try publishedSteps().filter { $0 != best }
         guard steps.count > retention.keepLast else { return [] }
@@ -159,6 +157,13 @@ extension CheckpointStore {
             try DurableFolder.remove(leaving)
         }
         return rejected
+    }
+
+    /// Removes what is left of outdated checkpoints after a process died in ``removeOutdated(after:launchNumber:)``.
+    package func completeInterruptedRemovals() throws(CheckpointError) {
+        for name in try DurableFolder.names(in: folder) where name.hasPrefix(Self.outdatedPrefix) {
+            try DurableFolder.remove(path(name))
+        }
     }
 
     private func checkFiles(of manifest: Manifest, in save: CheckpointSave) throws(CheckpointError) {

@@ -60,7 +60,18 @@ package struct RunCoordinator {
 
     /// After the last stage, returns when the outdated checkpoints are removed. A run that was stopped does not wait: its next
     /// start removes them, and a batch system may reclaim the machine soon.
-    package func finish() { if isComplete { retention.finish() } }
+    package func finish() {
+        guard isComplete else { return }
+        retention.finish()
+        // A stage that an earlier start completed has had no publication since.
+        for stage in RunStage.allCases {
+            do {
+                try folder.layout.checkpoints(of: stage.rawValue).completeInterruptedRemovals()
+            } catch {
+                tell("cannot remove older checkpoints: \(error)")
+            }
+        }
+    }
 
     /// A full disk delays this until the next stage.
     private func recordSettings() {
