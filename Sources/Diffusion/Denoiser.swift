@@ -12,6 +12,22 @@ package struct Denoiser: Sendable {
     /// Each call of the student is clipped to it, in training too. Otherwise the losses would pull a black pixel to exactly black
     /// from both sides, and half of the student's error would stay visible.
     package var studentRange: ClosedRange<Float>?
+    /// Along these, the student's first input has the mean and the variance of noisy data. White noise has them only at a far higher
+    /// level, where the network has much more to learn.
+    package var startPatterns: [Pattern] = []
+
+    /// One of some orthonormal images, and the statistics of the data along it.
+    package struct Pattern: Sendable {
+        package let direction: [Float], mean: Float
+        let deviation: Float
+
+        package init(direction: [Float], mean: Float, deviation: Float) {
+            (self.direction, self.mean, self.deviation) = (direction, mean, deviation)
+        }
+
+        /// What noise of this level lacks of the deviation of noisy data.
+        package func gain(at sigma: Float) -> Float { (deviation * deviation + sigma * sigma).squareRoot() - sigma }
+    }
 
     /// A first guess of the images of a condition, and their deviation about it. Samples start there, so they can start at a lower
     /// noise level, and a direct student returns only the difference.

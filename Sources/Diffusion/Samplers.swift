@@ -5,7 +5,8 @@ import Glibc
 /// last images get new noise of the next level.
 ///
 /// Formula (Yin et al. 2024, section 4.4): x_0 = s_0 z (``startScale``); y_k = D(x_k; s_k); x_k+1 = y_k +
-/// s_k+1 e_k+1; the image is the last y. One level makes a one-step student.
+/// s_k+1 e_k+1; the image is the last y. One level makes a one-step student. x_0 also gets any baseline, and
+/// (mean + gain u·z) u for each u of ``Denoiser/startPatterns``.
 ///
 /// The caller gives the noise by its number: 0 is z, and k ≥ 1 is e_k. It has unit variance and the images' shape.
 package struct StudentSampler: Sendable {
@@ -25,8 +26,11 @@ package struct StudentSampler: Sendable {
         (self.denoiser, self.sigmas, self.guidance) = (denoiser.ofStudent, sigmas.map(denoiser.known), guidance)
     }
 
-    /// The factor of z in x_0, to which a baseline is added.
-    package var startScale: Float { denoiser.baseline == nil ? denoiser.preconditioning.start(sigmas[0]) : sigmas[0] }
+    /// The factor of z in x_0.
+    package var startScale: Float {
+        denoiser.baseline == nil && denoiser.startPatterns.isEmpty
+            ? denoiser.preconditioning.start(sigmas[0]) : sigmas[0]
+    }
 
     /// The network calls for one image.
     package var networkCalls: Int { sigmas.count * (guidance == 1 ? 1 : 2) }
@@ -46,8 +50,7 @@ package struct StudentSampler: Sendable {
         ofCall call: Int, _ student: NetworkWeights, condition: Condition, noise: (Int) -> Tensor,
         progress: () -> Void = {}
     ) -> Tensor {
-        let start = scale(Variable(noise(0)), bySample: [Float](repeating: startScale, count: condition.count))
-        var x = denoiser.addingBaseline(to: start, condition).value
+        var x = denoiser.addingBaseline(to: start(Variable(noise(0))), condition).value
         for previous in 0..<call {
             let images = callAsFunction(x, call: previous, condition: condition, .frozen(student))
             x = noised(images.value, toCall: previous + 1, noise: noise(previous + 1))
@@ -66,6 +69,22 @@ package struct StudentSampler: Sendable {
     /// Images noised to the level of a call.
     package func noised(_ images: Tensor, toCall call: Int, noise: Tensor) -> Tensor {
         DMDDiffusion.noised(Variable(images), sigma: level(call, images.shape[0]), noise: noise).value
+    }
+
+    private func start(_ z: Variable) -> Variable {
+        let (count, patterns) = (z.shape[0], denoiser.startPatterns)
+        let white = scale(z, bySample: [Float](repeating: startScale, count: count))
+        guard let width = patterns.first?.direction.count else { return white }
+        let rows = patterns.flatMap { pattern in
+            pattern.direction.map { [gain = pattern.gain(at: sigmas[0])] in gain * $0 }
+        }
+        let amounts = linear(
+            reshape(z, Shape(count, width)),
+            weight: Variable(Tensor(rows, Shape(patterns.count, width))),
+            bias: Variable(Tensor(patterns.map(\.mean), Shape(patterns.count))))
+        let columns = (0..<width).flatMap { place in patterns.map { $0.direction[place] } }
+        let coloured = linear(amounts, weight: Variable(Tensor(columns, Shape(width, patterns.count))), bias: nil)
+        return add(white, reshape(coloured, z.shape))
     }
 
     private func level(_ call: Int, _ count: Int) -> [Float] { [Float](repeating: sigmas[call], count: count) }

@@ -112,6 +112,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     }
     private var chosenBaseline: Baseline?
 
+    /// The patterns of the student's first input, along the axes of ``exampleShape``; empty for white noise.
+    package var startWaves: [Wave] {
+        get { chosenStartWaves ?? [] }
+        set { chosenStartWaves = newValue.isEmpty ? nil : newValue }
+    }
+    private var chosenStartWaves: [Wave]?
+
     /// The noise levels it knows.
     package var noiseSchedule: NoiseSchedule
 

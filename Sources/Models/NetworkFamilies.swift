@@ -71,6 +71,7 @@ extension Denoiser {
                 sigmaData: Float(configuration.sigmaData)),
             imageShape: (configuration.resolution, configuration.resolution, configuration.imageChannels))
         (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
+        startPatterns = configuration.startWaves.map { $0.pattern(sizes: configuration.exampleShape.sizes) }
         if case let ends = configuration.studentRange, ends.count == 2 {
             studentRange = Float(ends[0])...Float(ends[1])
         }
@@ -107,11 +108,13 @@ extension NetworkConfiguration {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }
             if !studentRange.isEmpty { return [NetworkFault("network.studentRange", "\(problem); leave it out")] }
+            if !startWaves.isEmpty { return [NetworkFault("network.startWaves", "\(problem); leave it out")] }
             if prediction == .denoiser { return [NetworkFault("network.prediction", "denoiser \(problem); use edm")] }
             if noiseSchedule.timeForm != .index {
                 return [NetworkFault("network.noiseSchedule", "time \(problem); leave it out")]
             }
         }
+        if let startWavesFault { return [startWavesFault] }
         return seesArraysAsImages ? arrayFaults : backbone.family.faults(in: self)
     }
 

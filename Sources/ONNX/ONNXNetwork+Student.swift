@@ -26,10 +26,11 @@ extension ONNXNetwork {
     }
 
     /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`. `baseline` reads the
-    /// numbers of all conditions.
-    package func studentFile(_ weights: NetworkWeights, calls: [StudentCall], baseline: SparseMap? = nil, about: String)
-        -> [UInt8]
-    {
+    /// numbers of all conditions. Each of `patterns` adds (mean + gain direction·noise) direction to the first input.
+    package func studentFile(
+        _ weights: NetworkWeights, calls: [StudentCall], baseline: SparseMap? = nil,
+        patterns: [(direction: [Float], mean: Float, gain: Float)] = [], about: String
+    ) -> [UInt8] {
         var student = graph
         student.producer = "swift-dmd2"
         (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
@@ -73,6 +74,15 @@ extension ONNXNetwork {
                 [add("Sum", terms + [constant(StoredArray(map.offsets, .float32))]), add("Shape", ["noise"])])
         }
         var examples = guess
+        if !patterns.isEmpty {
+            let directions = constant(
+                StoredArray(patterns.flatMap(\.direction), .float32, sizes: [patterns.count, noisy.width]))
+            let along = add("Gemm", [add("Flatten", ["noise"]), directions], ["transB": 1])
+            let scaled = add("Mul", [along, constant(StoredArray(patterns.map(\.gain), .float32))])
+            let amounts = add("Add", [scaled, constant(StoredArray(patterns.map(\.mean), .float32))])
+            let coloured = add("Reshape", [add("MatMul", [amounts, directions]), add("Shape", ["noise"])])
+            examples = guess.map { add("Add", [$0, coloured]) } ?? coloured
+        }
         for (number, call) in calls.enumerated() {
             func own(_ name: String) -> String { name.isEmpty ? "" : shared[name] ?? "call\(number)/\(name)" }
             let noise = times(call.noise, student.inputs[number].name)

@@ -81,15 +81,19 @@ package struct Recipe {
             if run.teacher.isONNX ? run.network.prediction != .edm : run.kind.valuesAreBounded && !run.teacher.isGiven {
                 run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
             }
-            if run.teacher.isONNX, let bounds = ValueLevels(sample.examples.joined().map(Double.init)).bounds {
-                run.network.studentRange = bounds.map { Rules.rounded(Double($0), digits: 9) }
-            }
+            Rules.setStudentRange(&run, examples: sample.examples)
             run.precision = Rules.precision(of: run.network, weightCount: weightCount)
         }
         let drawn = try chooseBaseline(examples, count: sample.examples.count, whole: spectrum)
         apply { Rules.setNoiseLevels(&$0, drawn, calls: calls) }
         apply { Rules.setRates(&$0, weightCount: weightCount) }
         if run.teacher.isONNX { apply(Rules.setImitationOfONNXTeacher) }
+        apply { [sizes = run.network.exampleShape.sizes] run in
+            Rules.setStartWaves(&run, weightCount: weightCount) {
+                Wave.strongest($0, in: sample.examples, sizes: sizes)
+            }
+        }
+        apply { Rules.setTrainingFromWaves(&$0, calls: calls) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
 
         // The run opens and surveys the data again.

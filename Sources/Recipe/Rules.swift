@@ -185,6 +185,14 @@ package enum Rules {
         run.evaluate.batch = max(batch / microbatches, min(500, max(8, (1 << 15) / shape.count)))
     }
 
+    /// Latents do not exist before the run, and the bounds of their pictures say nothing about them.
+    package static func setStudentRange(_ run: inout RunConfiguration, examples: [[Float]]) {
+        guard run.network.backbone == .onnx, run.data.autoencoder.isEmpty,
+            let bounds = ValueLevels(examples.joined().map(Double.init)).bounds
+        else { return }
+        run.network.studentRange = bounds.map { rounded(Double($0), digits: 9) }
+    }
+
     /// A baseline is used if it leaves less than a third of the deviation, or if the user has set it.
     package static func setBaseline(
         _ run: inout RunConfiguration, _ channels: [Baseline.Channel], leaving rest: Spectrum, of whole: Spectrum
@@ -213,12 +221,14 @@ package enum Rules {
         run.distil.ganMaxIndex = index(high / 8) + 1
         // Far above the data's patterns a teacher has nothing to say, and may have silenced its units for good.
         let first = min(2 * max(spectrum.leadingDeviation, deviation), highestStart)
-        let last = min(0.2 * deviation, first / 5)
-        run.distil.studentSigmas = (0..<calls).map {
-            rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1))))
-        }
+        run.distil.studentSigmas = studentSigmas(from: first, calls: calls, deviation: deviation)
         let cancelsInput = [.epsilon, .flow, .reverseFlow].contains(run.network.prediction)
         run.network.directStudent = run.network.backbone == .onnx && calls == 1 && (cancelsInput || hasBaseline)
+    }
+
+    private static func studentSigmas(from first: Double, calls: Int, deviation: Double) -> [Double] {
+        let last = min(0.2 * deviation, first / 5)
+        return (0..<calls).map { rounded(first * pow(last / first, Double($0) / Double(max(3, calls - 1)))) }
     }
 
     /// The rates of `distil.recipe: short` suit a quarter of a million weights. Wider layers have smaller ones. A student of several
@@ -240,6 +250,32 @@ package enum Rules {
         run.imitate.teacherSteps = 12
         guard run.distil.studentSigmas.count == 1 else { return }
         (run.imitate.distance, run.imitate.teacherSteps, run.imitate.reuse) = (.detail, 20, 6)
+    }
+
+    /// A large network for pictures gets few updates, so its student must start near to what it knows. `strongest` finds waves.
+    package static func setStartWaves(
+        _ run: inout RunConfiguration, weightCount: Int, strongest: (_ count: Int) -> [Wave]
+    ) {
+        let network = run.network
+        guard network.backbone == .onnx, weightCount >= 5_000_000, network.exampleShape.gridSizes.count == 2,
+            !network.hasMapConditions, run.data.autoencoder.isEmpty
+        else { return }
+        run.network.startWaves = strongest(64).map {
+            Wave(frequencies: $0.frequencies, mean: rounded($0.mean, digits: 3), deviation: rounded($0.deviation))
+        }
+    }
+
+    /// Such a student starts where only a few waves stand out of the noise, and higher if it has more calls. The teacher's denoiser
+    /// is a fair student there, so a short imitation will do. Matching leads, because observables take grain for detail.
+    package static func setTrainingFromWaves(_ run: inout RunConfiguration, calls: Int) {
+        let deviations = run.network.startWaves.map(\.deviation).sorted(by: >)
+        guard let level = deviations.prefix(1 + 24 / calls).last else { return }
+        let first = min(max(level, 2 * run.network.drawnDeviation), run.distil.studentSigmas[0])
+        run.distil.studentSigmas = studentSigmas(from: first, calls: calls, deviation: run.network.drawnDeviation)
+        run.network.directStudent = false
+        (run.imitate.distance, run.imitate.teacherSteps, run.imitate.reuse) = (.detail, 12, 4)
+        (run.distil.observableShare, run.distil.coverageShare) = (0, 0)
+        (run.distil.ganShare, run.distil.levelShift) = (0.3, 0.6)
     }
 
     /// The cells of a shower are nearly independent once the layers are known. What is left shows only at noise levels near their
@@ -305,9 +341,10 @@ package enum Rules {
         set(.teacher, "teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare)
         let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
         set(.classifier, "classifier.steps", \.classifier.steps, nil, share: classifying)
+        let imitatesLong = run.imitate.distance == .detail && run.network.startWaves.isEmpty
         let imitating =
             run.network.backbone == .rings
-            ? showerImitationShare : run.imitate.distance == .detail ? detailImitationShare : imitationShare
+            ? showerImitationShare : imitatesLong ? detailImitationShare : imitationShare
         set(.imitate, "imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating)
         set(
             .distil, "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,

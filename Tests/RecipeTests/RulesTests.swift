@@ -117,6 +117,16 @@ struct RulesTests {
         #expect(run.network.directStudent == (calls == 1))
     }
 
+    @Test("A student of latents gets neither the range nor the waves of their pictures", arguments: ["", "taesd"])
+    func latents(autoencoder: String) {
+        var run = RunConfiguration(name: "")
+        (run.network.backbone, run.data.autoencoder) = (.onnx, autoencoder)
+        Rules.setStudentRange(&run, examples: [(-1000...1000).map { min(1, max(-1, Float($0) / 700)) }])
+        Rules.setStartWaves(&run, weightCount: 1 << 25) { _ in [Wave(frequencies: [0, 0, 0], mean: 0, deviation: 1)] }
+        #expect(run.network.studentRange == (autoencoder.isEmpty ? [-1, 1] : []))
+        #expect(run.network.startWaves.count == (autoencoder.isEmpty ? 1 : 0))
+    }
+
     @Test("Only a baseline that explains most of the data is used, and sets the noise levels", arguments: [0.05, 0.6])
     func baseline(rest: Double) {
         var run = RunConfiguration(name: "")

@@ -65,7 +65,9 @@ struct ONNXRunTests {
     func equalBits(name: String) throws {
         try write(#require(Self.inputs[name]), teacher: name)
         let runs = [TemporaryRun(), TemporaryRun()]
-        let special = ["tabular-mlp": "network.prediction=denoiser"][name] ?? "network.studentRange=[-1, 2]"
+        let special =
+            ["tabular-mlp": "network.prediction=denoiser", "monai-3d": "network.startWaves=[[0, 1, 0, 2, -1, 9]]"][name]
+            ?? "network.studentRange=[-1, 2]"
         let whole = try runAllStages(configuration(runs[0], special))
         _ = try runAllStages(configuration(runs[1], special), ranks: 2, upTo: .imitate)
         try AtomicFile.remove(model)
@@ -89,6 +91,8 @@ struct ONNXRunTests {
             ("data.conditions=[mask, tokens]", "in this order"),
             ("network.baseline=[[1, 1, 0], [0, 1, 0]]", "a map from 0 to 0"),
             ("network.studentRange=[1, -1]", "[least, most]"), ("network.prediction=eps", "epsilon"),
+            ("network.startWaves=[[2, 0, 0, 0, 1]]", "below [2, 8, 8]"), ("network.startWaves=[[0, 1]]", "each axis"),
+            ("network.startWaves=[[1, 0, 0, 0, 1], [1, 0, 0, 0, 2]]", "each once"),
             ("data.transform=log", "is none for an ONNX teacher"),
             ("network.prediction=epsilon", "teacher.mustFitData"),
         ] {

@@ -38,6 +38,21 @@ extension Baseline.Channel: ConfigurationListElement {
     package var yaml: String { "[\(map), \(factor.yaml), \(offset.yaml)]" }
 }
 
+extension Wave: ConfigurationListElement {
+    package static var kind: String { "[frequency of each axis, mean, deviation]" }
+    package static var plural: String { kind }
+
+    package init?(node: Node) {
+        guard var numbers = [Double](node: node), numbers.allSatisfy({ Float($0 * $0).isFinite }),
+            let deviation = numbers.popLast(), deviation >= 0, let mean = numbers.popLast(),
+            case let frequencies = numbers.compactMap({ Int(exactly: $0) }), frequencies.count == numbers.count
+        else { return nil }
+        self.init(frequencies: frequencies, mean: mean, deviation: deviation)
+    }
+
+    package var yaml: String { "[\((frequencies.map(\.yaml) + [mean.yaml, deviation.yaml]).joined(separator: ", "))]" }
+}
+
 extension UpdateRatio: ConfigurationValue {
     package static var kind: String { "a whole number or auto" }
 

@@ -134,6 +134,11 @@ extension RunConfiguration {
             "[least, most] to which each call of an ONNX teacher's student is clipped, in training too; empty = none",
             binding: .stage(.imitate), before: []),
         ConfigurationKey(
+            "network.startWaves", \.network.startWaves, .any,
+            "cosine waves (DCT-II) along which the first input of an ONNX teacher's student has the statistics of noisy data; "
+                + "the axes of pictures are height, width, channels; empty = white noise",
+            binding: .stage(.imitate), before: []),
+        ConfigurationKey(
             "network.baseline", \.network.baseline.channels, .any,
             "for each channel, a first guess from a map among an ONNX teacher's conditions; samples start there, and a "
                 + "direct student adds to it", before: []),

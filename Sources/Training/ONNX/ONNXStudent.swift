@@ -38,10 +38,21 @@ package struct ONNXStudent {
         }
     }
 
-    /// The trained parameters under the user's names. The metadata have `student.calls` and any `student.baseline`, as JSON.
+    /// Along the axes of the user's network, which reads pictures with their channels first.
+    private var waves: [Wave] {
+        configuration.network.startWaves.map { wave in
+            guard configuration.network.arraySizes.isEmpty else { return wave }
+            let frequencies = Array(wave.frequencies.suffix(1) + wave.frequencies.dropLast())
+            return Wave(frequencies: frequencies, mean: wave.mean, deviation: wave.deviation)
+        }
+    }
+
+    /// The trained parameters under the user's names. The metadata have `student.calls`, `student.waves` and any
+    /// `student.baseline`, as JSON.
     package func writeWeights(to path: String, inHalfPrecision: Bool) throws -> FileFingerprint {
         var metadata = export.origin
         metadata["student.calls"] = sortedJSON(calls)
+        metadata["student.waves"] = sortedJSON(waves)
         metadata["student.timeSizes"] = sortedJSON(network.time.sizes)
         metadata["student.timeType"] = "\(network.time.type)"
         metadata["student.baseline"] = configuration.network.baselineJSON
@@ -51,8 +62,11 @@ package struct ONNXStudent {
     }
 
     package func writeModel(to path: String) throws -> FileFingerprint {
+        let patterns = waves.map { $0.pattern(sizes: network.noisy.sizes) }
         let file = network.studentFile(
-            weights, calls: calls, baseline: configuration.network.baselineMap, about: configuration.origin(of: export))
+            weights, calls: calls, baseline: configuration.network.baselineMap,
+            patterns: patterns.map { ($0.direction, $0.mean, $0.gain(at: sampler.sigmas[0])) },
+            about: configuration.origin(of: export))
         try AtomicFile.write(file, to: path)
         return FileFingerprint(byteCount: file.count, sha256: file.withUnsafeBytes(SHA256Hasher.hash))
     }

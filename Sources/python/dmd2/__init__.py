@@ -103,16 +103,19 @@ class Student:
         model.eval().load_state_dict(weights, strict=False)
         calls, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
         time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
+        waves = json.loads(metadata["student.waves"])
 
         def draw(*inputs: Data) -> Data:
             noises, conditions = inputs[: len(calls)], inputs[len(calls) :]
             if len(noises) < len(calls) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
                 raise Error(f"give a tensor of noise for each call ({len(calls)}), and then the conditions")
             y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
+            y = y + sum(_wave(wave, noises[0], calls[0]["noise"]) for wave in waves)
             for c, noise in zip(calls, noises, strict=True):
                 x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
-                y = c["baseline"] * guess + c["skip"] * x + c["output"] * model(c["input"] * x, times, *conditions)
-                y = y.clamp(c["least"], c["most"])
+                output = model(c["input"] * x, times, *conditions)
+                output = output if torch.is_tensor(output) else output[0]  # diffusers wraps it
+                y = (c["baseline"] * guess + c["skip"] * x + c["output"] * output).clamp(c["least"], c["most"])
             return y
 
         return draw
@@ -235,6 +238,15 @@ def _guess(baseline: Mapping[str, Any], conditions: Data) -> Data:
         resized = torch.nn.functional.interpolate(source, grid, mode=["linear", "bilinear", "trilinear"][len(grid) - 1])
         channels.append(c["factor"] * resized[:, 0] + c["offset"])
     return torch.stack(channels, -1 if baseline["channelsLast"] else 1)
+
+
+def _wave(wave: Mapping[str, Any], noise: Data, sigma: float) -> Data:
+    shape = np.ones(())
+    for frequency, size in zip(wave["frequencies"], noise.shape[1:], strict=False):
+        shape = np.multiply.outer(shape, np.cos(np.pi * frequency * (np.arange(size) + 0.5) / size))
+    direction = noise.new_tensor(shape.ravel() / np.linalg.norm(shape))
+    gain = float(np.hypot(wave["deviation"], sigma)) - sigma
+    return (wave["mean"] + gain * noise.reshape(len(noise), -1) @ direction).outer(direction).reshape_as(noise)
 
 
 def _array(values: Data) -> np.ndarray[Any, Any]:
