@@ -122,6 +122,11 @@ package final class StoragePool: Sendable {
     }
 
     fileprivate func recycle(_ pointer: UnsafeMutablePointer<Float>, capacity: Int) {
+        #if DEBUG
+            // A pointer that outlives its tensor then fails every test, not only when another thread takes the block.
+            // These bytes are NaN in both element types.
+            if !isDry { memset(pointer, 0xFF, 4 * min(capacity, 4096)) }
+        #endif
         shelves.withLock { $0.free[capacity, default: []].append(UInt(bitPattern: pointer)) }
     }
 

@@ -1,3 +1,4 @@
+import DMDKernels
 import DMDTensors
 import Testing
 
@@ -44,6 +45,26 @@ import Testing
             #expect(StoragePool.allocatedByteCount == before)
             #expect(kept.elements.allSatisfy { $0 == 7 })
         }
+    }
+
+    #if DEBUG
+        @Test("A pointer that outlives its tensor reads NaN")
+        func poison() async {
+            await #expect(processExitsWith: .success) {
+                let stale = Tensor(repeating: 7, Shape(1000)).buffer
+                #expect(stale.allSatisfy { $0.isNaN })
+            }
+        }
+    #endif
+
+    @Test("A weight that is read from a file stays out of the pool until it is copied")
+    func copyOfFileWeights() {
+        var layout = ParameterLayout()
+        _ = layout.add("weight", [3], .zeros)
+        let inFiles = NetworkWeights(layout, precision: .float32, savesMemory: false) { _ in
+            Tensor([1, 2, 3], Shape(3))
+        }
+        #expect(inFiles.copied()[0].elements == [1, 2, 3])
     }
 
     @Test("Borrowed memory belongs to the caller, and tensors write through to it")

@@ -147,7 +147,9 @@ package final class NetworkWeights {
         }
         for (index, entry) in layout.entries.enumerated() {
             let target = Tensor(buffer.storage, offset: buffer.offset + entry.offset, shape: Shape(entry.shape))
-            Elementwise.convert(self[index].activations, into: target.activations, count: entry.count)
+            withExtendedLifetime(self[index]) {
+                Elementwise.convert($0.activations, into: target.activations, count: entry.count)
+            }
         }
     }
 
