@@ -39,6 +39,15 @@ extension ProgramTests {
                     && other.errors.contains("1 call, not 4"))
         }
 
+        @Test("The worker stops choosing when the command that asked is gone")
+        func abandoned() async throws {
+            let sandbox = try Sandbox()
+            try Self.writeSeries(to: sandbox.path("series.npz"))
+            let command = #""$0" choose series.npz --minutes 10 --store | true"#
+            #expect(try await sandbox.run("sh", ["-c", command, Programs.path("dmd2-worker")]).errors.isEmpty)
+            #expect(!FileManager.default.fileExists(atPath: RunFolderLayout(sandbox.path("runs/series")).choices))
+        }
+
         @Test(
             "The printed choices give the same weights at any number of ranks, and after a rank's death",
             arguments: [1, 4])

@@ -43,8 +43,14 @@ struct CheckCommand: ParsableCommand {
 }
 
 extension WorkerAnswer {
-    /// Prints what `compute` returns, or why it has failed.
+    /// Prints what `compute` returns, or why it has failed. That can take minutes, so the process ends as soon as
+    /// nobody reads its output.
     static func print(_ compute: () throws -> Content) throws {
+        Thread.detachNewThread {
+            var output = pollfd(fd: STDOUT_FILENO, events: 0, revents: 0)
+            while poll(&output, 1, -1) < 0 {}
+            _exit(DMDCoordination.ExitStatus.unexpectedFailure.rawValue)
+        }
         let answer: Self
         do {
             answer = .sound(try compute())

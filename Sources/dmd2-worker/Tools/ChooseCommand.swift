@@ -52,6 +52,9 @@ struct ChooseCommand: ParsableCommand {
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
         }
         if store { try RunLock.checkIsFree(path: layout.lock) }
+        if StandardError.isTerminal {
+            StandardError.write(line: "timing the networks; a large one takes minutes", from: "dmd2")
+        }
         let recipe = try Recipe(
             source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)
         guard store else { return ChosenRun(configuration: recipe.yaml, notes: []) }
