@@ -46,9 +46,9 @@ package struct SampledImages {
         metadata = sampler.metadata.merging(["seed": String(seed)]) { $1 }
     }
 
-    /// The images as a picture: a row for each label, several rows for a single one, or points in the plane.
+    /// The images as a picture: a row for each label, several rows for a single one or none, or points in the plane.
     package var picture: Raster {
-        let shown = Set(labels).sorted()
+        let shown = kind.configuration.network.isConditional ? Set(labels).sorted() : [0]
         let columns =
             shown.count == 1
             ? Int(Double(labels.count).squareRoot().rounded(.up))

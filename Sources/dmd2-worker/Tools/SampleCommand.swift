@@ -173,6 +173,9 @@ struct SampleCommand: ParsableCommand {
         if let label = asked.first(where: { !(0..<classes).contains($0) }) {
             throw CommandFailure(.usage, "--labels \(label): \(folder.path) has the classes 0 to \(classes - 1)")
         }
+        if labels != nil, !configuration.network.isConditional {
+            StandardError.write(line: "--labels has no effect: \(folder.path) is unconditional", from: "dmd2")
+        }
         ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
         let output = try outputPath(of: configuration.run.name)
         try configuration.checkIsNoInput(output)
