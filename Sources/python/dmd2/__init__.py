@@ -46,6 +46,8 @@ class Student:
 
     def __init__(self, folder: str | os.PathLike[str]) -> None:
         place = Path(folder).absolute()
+        if not place.is_dir():
+            raise Error(f"{folder} is not a folder; name that of a run")
         self.run = place / "run" if (place / "run").is_dir() else place
 
     def __repr__(self) -> str:
