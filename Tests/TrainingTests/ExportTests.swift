@@ -140,6 +140,17 @@ struct ExportTests {
         #expect(file.metadata["seed"] == "5" && file.metadata["role"] == "student")
     }
 
+    @Test("The images of an unconditional student form a square, whatever classes its data have")
+    func unconditionalSheet() throws {
+        let configuration = TinyRun(folder: temporary.folder + "/run") { $0.network.conditional = false }.configuration
+        _ = try runAllStages(configuration)
+        let export = try Self.export(.student, of: configuration, to: temporary.folder + "/student.safetensors")
+        let samples = try SampledImages(
+            RunSampler(export, configuration: configuration), configuration: configuration, labels: Array(0..<9),
+            seed: 5)
+        #expect(samples.picture.width == 3 * 34 + 2 && samples.picture.height == 3 * 34 + 2)
+    }
+
     @Test("A teacher that was exported and given to another run distils to the same bits, without a teacher stage")
     func roundTrip() throws {
         let path = temporary.folder + "/teacher.safetensors"
