@@ -266,7 +266,8 @@ package enum Rules {
     }
 
     /// Such a student starts where only a few waves stand out of the noise, and higher if it has more calls. The teacher's denoiser
-    /// is a fair student there, so a short imitation will do. Matching leads, because observables take grain for detail.
+    /// is a fair student there, so a short imitation will do. Observables would take grain for detail. With several calls,
+    /// matching soon reaches the teacher, and only the discriminator leads further.
     package static func setTrainingFromWaves(_ run: inout RunConfiguration, calls: Int) {
         let deviations = run.network.startWaves.map(\.deviation).sorted(by: >)
         guard let level = deviations.prefix(1 + 24 / calls).last else { return }
@@ -275,7 +276,7 @@ package enum Rules {
         run.network.directStudent = false
         (run.imitate.distance, run.imitate.teacherSteps, run.imitate.reuse) = (.detail, 12, 4)
         (run.distil.observableShare, run.distil.coverageShare) = (0, 0)
-        (run.distil.ganShare, run.distil.levelShift) = (0.3, 0.6)
+        (run.distil.ganShare, run.distil.levelShift) = (calls == 1 ? 0.3 : 1.5, 0.6)
     }
 
     /// The cells of a shower are nearly independent once the layers are known. What is left shows only at noise levels near their

@@ -45,8 +45,8 @@ struct WaveTests {
 
     @Test(
         "Only a large teacher's student starts from waves, and lower the fewer calls it has",
-        arguments: [(36_000_000, [2.0]), (36_000_000, [3.8, 1.1]), (1_000_000, [5])])
-    func rules(weightCount: Int, sigmas: [Double]) {
+        arguments: [(36_000_000, [2.0], 0.3), (36_000_000, [3.8, 1.1], 1.5), (1_000_000, [5], 1)])
+    func rules(weightCount: Int, sigmas: [Double], ganShare: Double) {
         var run = RunConfiguration(name: "")
         run.network = NetworkConfiguration(backbone: .onnx, prediction: .epsilon, noiseSchedule: .ddpm)
         Rules.setNoiseLevels(&run, Spectrum(deviation: 0.5, leadingDeviation: 50), calls: sigmas.count)
@@ -55,5 +55,6 @@ struct WaveTests {
         }
         Rules.setTrainingFromWaves(&run, calls: sigmas.count)
         #expect(run.distil.studentSigmas == sigmas && run.network.directStudent == run.network.startWaves.isEmpty)
+        #expect(run.distil.ganShare == ganShare)
     }
 }
