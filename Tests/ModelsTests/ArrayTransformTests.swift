@@ -1,3 +1,4 @@
+import DMDFiles
 import DMDModels
 import DMDTensors
 import DMDTestSupport
@@ -167,5 +168,22 @@ struct ArrayTransformTests {
         #expect(try fault(.linear, [1e6, 0, 8, 0, 0.2], energy: 10)?.problem == .lost(value: 1e6, back: 7000))
         let moved = try fault(.quantiles, [0, 1e5, 0, 0, 0], energy: 10, count: 20)?.problem
         #expect(moved.map { "\($0)".contains("of the showers' energy") } == true)
+    }
+
+    @Test("A map among the conditions has a range for each channel, and a vector one for each number")
+    func rangesOfMaps() throws {
+        // A wind that is negative in one place only, and spans magnitudes in the others; a temperature; and a vector.
+        let rows: [ArrayTransform.Row] = (1...40).map(Double.init).map { number in
+            let wind = [-number] + (1..<9).map { Double($0) * pow(1.3, number - 40) }
+            return ([number], wind + (0..<9).map { 250 + Double($0) + number } + [number, -number])
+        }
+        let fields = ArrayTransform.Fields(
+            values: [Field(name: "x")],
+            conditions: [Field(name: "weather", sizes: [2, 3, 3]), Field(name: "position", sizes: [2])])
+        let limits = try ArrayTransform(.auto, sizes: [1], fields: fields, sample: rows).conditionLimits
+        let expected = Array(repeating: -40.0...8, count: 9) + Array(repeating: 251...298, count: 9)
+        #expect(limits.map(\.range) == expected + [1...40, -40 ... -1])
+        #expect(limits[5].refusal(of: -1) == nil && limits[5].doubt(about: -1) == nil)
+        #expect(limits[5].doubt(about: 270) != nil && limits[9].refusal(of: -1) != nil)
     }
 }

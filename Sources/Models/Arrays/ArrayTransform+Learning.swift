@@ -54,13 +54,15 @@ extension ArrayTransform {
         }
         /// It needs the survey.
         func learnConditions() -> (columns: [ConditionColumn], areLogarithms: [Bool], rows: [[Float]]) {
+            let channels = isEarlier ? [] : ranges.all.joinedInChannels(ofArrays: fields.conditions.map(\.sizes))
             let columns = fields.conditions.columns.enumerated().map { place, column in
                 let own = sample.map { $0.conditions[place] }
                 return isEarlier
                     ? ConditionColumn(range: (own.min() ?? 0)...(own.max() ?? 0))
                     : place == 0 && kind.dividesEnergy
                         ? ConditionColumn(range: ranges.all[0])
-                        : ConditionColumn(of: column.field, range: ranges.all[place], sample: own)
+                        : ConditionColumn(
+                            of: column.field, range: ranges.all[place], channel: channels[place], sample: own)
             }
             let narrowed = sample.map { Self.narrowed($0.conditions, columns) }
             let areLogarithms = zip(columns, columns.map(\.width).consecutiveRanges).flatMap { column, places in
@@ -154,12 +156,9 @@ extension ArrayTransform {
         (self.sizes, conditionWidths, self.fields) = (sizes, fields.conditions.map(\.width), fields)
         (scaling, values) = (.unchanged(ValueLevels(sample.flatMap(\.values))), Spread(width: sizes.reduce(1, *)))
         (cellPlaces, threshold, negligible, energyDependence) = (nil, nil, nil, nil)
+        let channels = ranges.joinedInChannels(ofArrays: arrays.map(\.sizes))
         conditionColumns = zip(arrays, arrays.map(\.width).consecutiveRanges).flatMap { array, places in
-            // The places of a map hold one quantity.
-            let all = (ranges[places].map(\.lowerBound).min() ?? 0)...(ranges[places].map(\.upperBound).max() ?? 0)
-            return ranges[places].map {
-                ConditionColumn(range: array.sizes.count > 1 ? all : $0, classCount: array.classCount)
-            }
+            channels[places].map { ConditionColumn(range: $0, classCount: array.classCount) }
         }
         (areLogarithms, conditions) = (ranges.map { _ in false }, Spread(width: ranges.count))
     }

@@ -26,9 +26,9 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
         self.classCount = classCount
     }
 
-    /// `sample` has some of the values, and `range` is that of all.
-    init(of field: Field, range: ClosedRange<Double>, sample: [Double]) {
-        self.init(range: range)
+    /// `sample` has some of the values, and `range` is that of all. A place of a map also takes the other values of its `channel`.
+    init(of field: Field, range: ClosedRange<Double>, channel: ClosedRange<Double>? = nil, sample: [Double]) {
+        self.init(range: channel ?? range)
         if let words = field.words {
             form = .classes(count: words.count)
             return
@@ -97,6 +97,23 @@ package struct ConditionRanges {
         for (place, number) in conditions.enumerated() where !all[place].contains(number) {
             all[place] = min(number, all[place].lowerBound)...max(number, all[place].upperBound)
         }
+    }
+}
+
+extension [ClosedRange<Double>] {
+    /// Gives each number of arrays with these sizes the range of its channel. Nearly every new map has some place that exceeds what the
+    /// data have there.
+    func joinedInChannels(ofArrays sizes: [[Int]]) -> Self {
+        let shapes = sizes.map(ExampleShape.init(arraySizes:))
+        var joined = self
+        for (shape, places) in zip(shapes, shapes.map(\.count).consecutiveRanges) {
+            for channel in shape.channelPlaces.map({ $0.map { places.lowerBound + $0 } }) {
+                let all =
+                    (channel.map { self[$0].lowerBound }.min() ?? 0)...(channel.map { self[$0].upperBound }.max() ?? 0)
+                for place in channel { joined[place] = all }
+            }
+        }
+        return joined
     }
 }
 
