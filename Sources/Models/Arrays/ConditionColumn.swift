@@ -101,8 +101,8 @@ package struct ConditionRanges {
 }
 
 extension [ClosedRange<Double>] {
-    /// Gives each number of arrays with these sizes the range of its channel. Nearly every new map has some place that exceeds what the
-    /// data have there.
+    /// Gives each number of arrays with these sizes the range of its channel. The more places a new map has, the more
+    /// surely one exceeds what the data have there.
     func joinedInChannels(ofArrays sizes: [[Int]]) -> Self {
         let shapes = sizes.map(ExampleShape.init(arraySizes:))
         var joined = self
