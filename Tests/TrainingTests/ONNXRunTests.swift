@@ -138,5 +138,21 @@ struct ONNXRunTests {
             "\($0)".contains("coarse [2, 8], but in the data [4, 4]")
         }
         #expect { try conditions([4, 4], corner: .nan) } throws: { "\($0)".contains("missing") }
+
+        func conditions(_ arrays: KeyValuePairs<String, [Int]>) throws -> [[Double]] {
+            let path = files.folder + "/\(arrays.map(\.key).joined()).npz"
+            try writeArrays(
+                to: path,
+                arrays.map { name, sizes in
+                    let width = sizes.reduce(1, *)
+                    return (name, [1] + sizes, { _ in [Float](repeating: Float(width), count: width) })
+                })
+            return try ArrayKind(configuration).conditions(inFile: path)
+        }
+        #expect(try conditions(["arr_1": [4, 4], "arr_0": []]) == [[1] + Array(repeating: 16, count: 16)])
+        #expect(try conditions(["arr_0": [17]]) == [Array(repeating: 17, count: 17)])
+        for wrong: KeyValuePairs in [["latitude": [], "map": [4, 4]], ["arr_0": [], "arr_1": [4, 4], "arr_2": []]] {
+            #expect { try conditions(wrong) } throws: { "\($0)".contains("conditions are latitude") }
+        }
     }
 }

@@ -9,6 +9,7 @@ This module writes files and calls the command `dmd2`, which makes all decisions
 from __future__ import annotations
 
 import copy
+import inspect
 import json
 import os
 import re
@@ -19,7 +20,7 @@ import sys
 import tempfile
 import time
 import warnings
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -63,8 +64,8 @@ class Student:
     ) -> Data:
         """Examples in the form of the data: an array or a data frame. Several arrays of a file come as a dictionary.
 
-        `conditions` are as in `distil`, with a row for each example. By default they are those of some of the data.
-        The same `seed` gives the same examples.
+        `conditions` have a row for each example, and come in the order of `distil` or by name. By default they are
+        those of some of the data. The same `seed` gives the same examples.
         """
         is_frame = self.run.name == "run" and self.run.with_name("data.csv").exists()
         with tempfile.TemporaryDirectory() as temporary:
@@ -73,7 +74,8 @@ class Student:
             if count is not None:
                 options.append(f"--examples={count}")
             if conditions is not None:
-                options.append(f"--conditions={_save(_named(conditions), Path(temporary, 'conditions'))}")
+                file = _save(_named(conditions, stem="arr_"), Path(temporary, "conditions"))
+                options.append(f"--conditions={file}")
             for note in _command("sample", self.run, *options):
                 warnings.warn(note, stacklevel=2)
             if is_frame:
@@ -110,7 +112,7 @@ class Student:
         def draw(*inputs: Data) -> Data:
             noises, conditions = inputs[: len(calls)], inputs[len(calls) :]
             if len(noises) < len(calls) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
-                raise Error(f"give a tensor of noise for each call ({len(calls)}), and then the conditions")
+                raise Error(f"give a torch.Tensor of noise for each call ({len(calls)}), and then the conditions")
             y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
             y = y + sum(_wave(wave, noises[0], calls[0]["noise"]) for wave in waves)
             for c, noise in zip(calls, noises, strict=True):
@@ -159,7 +161,7 @@ def distil(
     if schedule is not None and not isinstance(schedule, str):
         schedule = "betas " + " ".join(map(str, _array(getattr(schedule, "betas", schedule)).ravel()))
     with _home(folder) as home:
-        source, names, arrays = _source(data, conditions, home)
+        source, names, arrays = _source(data, conditions, _condition_names(model), home)
         keys = _teacher(model, arrays, home) | {
             "run.folder": home / "run",
             "data.conditions": names,
@@ -256,13 +258,22 @@ def _array(values: Data) -> np.ndarray[Any, Any]:
     return array.astype(str) if array.dtype == object else array
 
 
-def _named(conditions: Data) -> dict[str, Data]:
+def _condition_names(model: Module) -> list[str]:
+    """What a module calls the arguments after the noisy example and the time."""
+    arguments = inspect.signature(model.forward).parameters.values() if hasattr(model, "forward") else ()
+    names = [given.name for given in arguments if given.kind <= given.POSITIONAL_OR_KEYWORD][2:]
+    return [] if "values" in names else names
+
+
+def _named(conditions: Data, names: Sequence[str] = (), stem: str = "condition") -> dict[str, Data]:
+    """Conditions without names get these `names`, or numbers if there are too few."""
     if isinstance(conditions, Mapping) or hasattr(conditions, "columns"):
         return {str(name): conditions[name] for name in conditions}
     if conditions is None:
         return {}
     are_several = isinstance(conditions, (tuple, list)) and all(getattr(part, "ndim", 0) for part in conditions)
-    return {f"condition{number}": part for number, part in enumerate(conditions if are_several else [conditions])}
+    parts = conditions if are_several else [conditions]
+    return {names[n] if len(names) >= len(parts) else f"{stem}{n}": part for n, part in enumerate(parts)}
 
 
 def _save(arrays: Mapping[str, Data], stem: Path) -> Path:
@@ -271,10 +282,10 @@ def _save(arrays: Mapping[str, Data], stem: Path) -> Path:
     return stem.with_suffix(".npz")
 
 
-def _source(data: Data, conditions: Data, home: Path) -> tuple[Path, list[str], list[Data]]:
+def _source(data: Data, conditions: Data, arguments: list[str], home: Path) -> tuple[Path, list[str], list[Data]]:
     """A file with the data, the names of its conditions, and the model's inputs if they are in memory."""
     if not isinstance(data, (str, os.PathLike)) and not hasattr(data, "columns"):
-        named = _named(conditions)
+        named = _named(conditions, arguments)
         if "values" in named:
             raise Error("`values` is the name of the examples; give the condition another")
         return _save({"values": data, **named}, home / "data"), list(named), [data, *named.values()]
