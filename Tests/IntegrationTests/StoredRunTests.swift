@@ -25,6 +25,12 @@ struct StoredRun {
 
     func has(_ file: String) -> Bool { FileManager.default.fileExists(atPath: path(file)) }
 
+    /// The arguments of `dmd2` that began a stopped run.
+    func firstCommand() throws -> [String] {
+        guard has("begin.txt") else { return ["run", "begin.yaml"] }
+        return try String(contentsOfFile: path("begin.txt"), encoding: .utf8).split(separator: "\n").map(String.init)
+    }
+
     /// Copies the run to the test's run folder, and its data beside it.
     func unpack(into sandbox: Sandbox) throws {
         let stored = Self.folder.appending(path: name).path
@@ -84,12 +90,15 @@ extension ProgramTests {
     /// `answers` has what the commands printed then, in JSON, and `exports` the student as `dmd2 checkpoint export` wrote it.
     /// Beside them are the run's data, if it had any. After a release, add a run that its programs began.
     ///
-    /// If there is a `begin.yaml`, `dmd2 run begin.yaml` began the run, and `dmd2 stop` stopped it in the middle of `distil`.
-    /// `final-student.safetensors` is the student that the same programs exported after they had continued it.
+    /// Some runs were stopped in the middle of `distil`. They began with `dmd2 run begin.yaml`, or with the arguments in the lines
+    /// of `begin.txt`. `final-student.safetensors` is the student that the same programs exported after they had continued it.
+    ///
+    /// `scripts/checks/test-stored-python` continues the folders in `StoredRuns/Python`.
     struct StoredRunTests {
         private static let names =
             ((try? FileManager.default.contentsOfDirectory(atPath: StoredRun.folder.path)) ?? []).sorted()
-        private static let stoppedNames = names.filter { StoredRun($0).has("begin.yaml") }
+            .filter { StoredRun($0).has("run") }
+        private static let stoppedNames = names.filter { StoredRun($0).has("final-student.safetensors") }
 
         private let sandbox: Sandbox
 
@@ -99,10 +108,10 @@ extension ProgramTests {
 
         @Test("Stored runs are there")
         func exist() {
-            for commit in ["a97ec6e", "07f00f7", "0ee599d", "4662535"] {
+            for commit in ["a97ec6e", "07f00f7", "0ee599d", "4662535", "0e29875"] {
                 #expect(Self.names.contains { $0.hasPrefix(commit) }, "\(commit)")
             }
-            #expect(Self.stoppedNames.count >= 3)
+            #expect(Self.stoppedNames.count >= 8)
         }
 
         @Test(
@@ -124,7 +133,10 @@ extension ProgramTests {
             #expect(try sandbox.contents() == before)
         }
 
-        @Test("A stored run goes on with the settings that it has recorded", arguments: Self.names)
+        /// `--minutes` continues a run from these settings too, so the next test covers its runs.
+        @Test(
+            "A stored run goes on with the settings that it has recorded",
+            arguments: Self.names.filter { !StoredRun($0).has("begin.txt") })
         func goesOn(name: String) async throws {
             try StoredRun(name).unpack(into: sandbox)
             let before = try completedSteps()
@@ -155,7 +167,7 @@ extension ProgramTests {
             let run = StoredRun(name)
             try run.unpack(into: sandbox)
             try FileManager.default.removeItem(atPath: sandbox.path(run.has("run/texts") ? "run/texts" : "run/latents"))
-            try await expectFinalStudent(of: run)
+            try await expectFinalStudent(of: run, options: ["--until", "distil"])
         }
 
         private static let runsOfArrays = ["0ee599d-events", "4662535-numbered-files", "4662535-showers"]
@@ -186,10 +198,10 @@ extension ProgramTests {
             }
         }
 
-        private func expectFinalStudent(of run: StoredRun) async throws {
+        private func expectFinalStudent(of run: StoredRun, options: [String] = []) async throws {
             let before = try completedSteps()
             for command in [
-                ["run", "begin.yaml"],
+                try run.firstCommand() + options,
                 ["checkpoint", "export", "run", "--role", "student", "--output", "student.safetensors"],
             ] {
                 let outcome = try await sandbox.run("dmd2", command)
