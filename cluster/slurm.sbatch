@@ -15,6 +15,9 @@
 
 dmd2=${DMD2:-$(command -v dmd2 || echo .build/release/dmd2)}
 export SLURM_CPU_BIND=none
+# One task of an array has the number of the whole array, so that number would requeue the others too.
+job=$SLURM_JOB_ID
+if [[ -n ${SLURM_ARRAY_TASK_ID:-} ]]; then job=${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID; fi
 
 # With --no-kill, Slurm 22 lets a job idle to its time limit if the node of this script fails. So up to two others look out for that.
 watchers=$((${SLURM_JOB_NUM_NODES:-1} > 2 ? 2 : ${SLURM_JOB_NUM_NODES:-1} - 1))
@@ -22,9 +25,9 @@ if [[ $watchers -gt 0 ]]; then
     srun --quiet --overlap --no-kill --mpi=none --nodes=$watchers --ntasks=$watchers --exclude="$SLURMD_NODENAME" \
         --input=none --output=none --error=none bash -c '
             while sleep 60; do
-                nodes=$(squeue --noheader --states=RUNNING --jobs="$SLURM_JOB_ID" --format=%N)
-                if [[ -n $nodes ]] && ! scontrol show hostnames "$nodes" | grep -qxF "$0"; then scontrol requeue "$SLURM_JOB_ID"; fi
-            done' "$SLURMD_NODENAME" 2>/dev/null &
+                nodes=$(squeue --noheader --states=RUNNING --jobs="$1" --format=%N)
+                if [[ -n $nodes ]] && ! scontrol show hostnames "$nodes" | grep -qxF "$0"; then scontrol requeue "$1"; fi
+            done' "$SLURMD_NODENAME" "$job" 2>/dev/null &
 fi
 
 "$dmd2" run "$@" \
@@ -40,9 +43,9 @@ done
 
 # 75: state is saved, go on later. Anything else is final: 0 is done, 93 has given up, and the others say what is wrong.
 # A job that somebody has cancelled is no longer running, and stays cancelled.
-if [[ $status -eq 75 ]] && scontrol show job "$SLURM_JOB_ID" | grep -q JobState=RUNNING &&
+if [[ $status -eq 75 ]] && scontrol show job "$job" | grep -q JobState=RUNNING &&
     ! scontrol show config | grep -Eq '^RequeueExit += .*\b75\b'; then
     # The cluster does not requeue by itself on 75.
-    scontrol requeue "$SLURM_JOB_ID"
+    scontrol requeue "$job"
 fi
 exit "$status"
