@@ -1,0 +1,110 @@
+"""The tables of the README and the manual, in Markdown. A figure is the mean over the seeds."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from statistics import fmean
+from typing import TypeAlias
+
+from . import Failure
+from .results import Result
+from .sets import CHOOSING, REPORTING, DataSet
+
+Results: TypeAlias = Mapping[DataSet, Sequence[Result]]  # one for each seed
+Row: TypeAlias = dict[str, str]
+
+BEGIN, END = "<!-- begin of scripts/benchmark -->", "<!-- end of scripts/benchmark -->"
+ROLES = {"student": "student", "teacher": "teacher", "real": "real data"}
+HALVES = {"These sets took no part in choosing the rules:": REPORTING, "The rules were chosen on these sets:": CHOOSING}
+
+
+def summary(results: Results, command: str) -> str:
+    machines = " and ".join(sorted({run.timing.machine for runs in results.values() for run in runs}))
+    paragraphs = [
+        f"`{command}` measured these AUCs on {machines}.\n"
+        "Each is that of the judge that best tells the examples from unseen real ones: 0.5 is chance, 1 is certainty."
+    ]
+    for title, half in HALVES.items():
+        if rows := [verdict(data, runs) for data, runs in results.items() if data in half]:
+            paragraphs += [title, table(rows)]
+    return "\n\n".join(paragraphs)
+
+
+def details(results: Results) -> str:
+    sections: dict[str, Callable[[DataSet, Sequence[Result]], list[Row]]] = {
+        "These are the AUCs of all judges:": each_judge,
+        "Where an AUC is near 1, the Fréchet distance in DINOv2's features still says how far apart the examples are:":
+            distances,
+        "*Novelty* is a sample's distance to the nearest training example, over that of an unseen real example.\n"
+        "A student that copies has much less than 1.": run_facts,
+        "The data come from these sources:": credit,
+    }
+    paragraphs = []
+    for title, rows_of in sections.items():
+        if rows := [{"set": data.name} | row for data, runs in results.items() for row in rows_of(data, runs)]:
+            paragraphs += [title, table(rows)]
+    return "\n\n".join(paragraphs)
+
+
+def aucs(runs: Sequence[Result], role: str) -> dict[str, float]:
+    return {judge: fmean(run.scores[role].aucs[judge] for run in runs) for judge in runs[0].scores[role].aucs}
+
+
+def verdict(data: DataSet, runs: Sequence[Result]) -> Row:
+    student = aucs(runs, "student")
+    return {
+        "set": data.name,
+        "kind": data.kind,
+        "student": f"{max(student.values()):.2f}",
+        "its strictest judge": max(student, key=lambda judge: student[judge]),
+        "the run's own report": mean((run.report_auc for run in runs), ".2f"),
+    } | {ROLES[role]: f"{max(aucs(runs, role).values()):.2f}" for role in ("teacher", "real")}
+
+
+def each_judge(_: DataSet, runs: Sequence[Result]) -> list[Row]:
+    rows = []
+    for judge in aucs(runs, "student"):
+        row = {"judge": judge} | {title: f"{aucs(runs, role)[judge]:.3f}" for role, title in ROLES.items()}
+        if len(runs) > 1:
+            each = [run.scores["student"].aucs[judge] for run in runs]
+            row |= {"best student": f"{min(each):.3f}", "worst student": f"{max(each):.3f}"}
+        rows.append(row)
+    return rows
+
+
+def distances(_: DataSet, runs: Sequence[Result]) -> list[Row]:
+    row = {title: mean((run.scores[role].dinov2_distance for run in runs), ".0f") for role, title in ROLES.items()}
+    return [row] if row["student"] else []
+
+
+def run_facts(_: DataSet, runs: Sequence[Result]) -> list[Row]:
+    return [
+        {
+            "training examples": f"{runs[0].training_count:,}",
+            "unseen examples": f"{runs[0].unseen_count:,}",
+            "seconds": mean((run.timing.seconds for run in runs), ".0f"),
+            "student's novelty": mean((run.scores["student"].novelty for run in runs), ".2f"),
+            "judge of the run's own report": ", ".join(sorted({run.report_judge for run in runs if run.report_judge})),
+        }
+    ]
+
+
+def credit(data: DataSet, _: Sequence[Result]) -> list[Row]:
+    return [{"content": data.content, "by": data.credit, "licence": data.licence, "from": str(data.source)}]
+
+
+def mean(figures: Iterable[float | None], form: str) -> str:
+    known = [figure for figure in figures if figure is not None]
+    return format(fmean(known), form) if known else ""
+
+
+def table(rows: Sequence[Row]) -> str:
+    lines = ["| " + " | ".join(cells) + " |" for cells in [list(rows[0]), *(list(row.values()) for row in rows)]]
+    return "\n".join([lines[0], "|---" * len(rows[0]) + "|", *lines[1:]])
+
+
+def inserted(text: str, page: str, name: str) -> str:
+    """The page with the text between its markers."""
+    before, _, rest = page.partition(BEGIN)
+    _, end, after = rest.partition(END)
+    if not end:
+        raise Failure(f"{name} has no place for the tables; add the lines {BEGIN} and {END}")
+    return f"{before}{BEGIN}\n\n{text}\n\n{END}{after}"
