@@ -14,6 +14,7 @@ struct CoordinatorCommand: ParsableCommand {
 
     static func main() {
         Niceness.keep()
+        CoreBinding.switchOff()
         do {
             var command = try parseAsRoot()
             try command.run()

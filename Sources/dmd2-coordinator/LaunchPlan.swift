@@ -79,6 +79,8 @@ struct LaunchPlan: Sendable {
             ControlEnvironment.formerLaunchNumber: "\(launchNumber)", ControlEnvironment.hosts: placement.description,
             "OMP_NUM_THREADS": "\(settings.threadsPerRank)", Niceness.variable: "\(Niceness.own)",
             ControlEnvironment.restart: isRestart ? "1" : "0",
+            // This overrules any ``CoreBinding`` in the login scripts of other machines.
+            "OMP_PROC_BIND": "false",
         ]
     }
 }

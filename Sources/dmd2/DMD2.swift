@@ -21,6 +21,12 @@ struct DMD2: AsyncParsableCommand {
 
     static func main() async {
         Niceness.keep()
+        if ["run", "config", "doctor", "plan", "bench"].contains(CommandLine.arguments.dropFirst().first),
+            let warning = CoreBinding.warning()
+        {
+            StandardError.write(line: warning, from: "dmd2")
+        }
+        CoreBinding.switchOff()
         await CommandLineProgram(name: "dmd2", root: Self.self).run()
     }
 }

@@ -39,6 +39,16 @@ extension ProgramTests {
                     && other.errors.contains("1 call, not 4"))
         }
 
+        @Test("OpenMP's binding does not hide cores from the rules")
+        func binding() async throws {
+            let sandbox = try Sandbox()
+            try Self.writeSeries(to: sandbox.path("series.npz"))
+            let printed = try await sandbox.run(
+                "dmd2", ["config", "series.npz", "--minutes", "0.1"],
+                environment: ["OMP_PROC_BIND": "true", "OMP_PLACES": "threads"])
+            #expect(printed.output.contains("on \(ThisMachine.coreCount) rank"), "\(printed)")
+        }
+
         @Test("The worker stops choosing when the command that asked is gone")
         func abandoned() async throws {
             let sandbox = try Sandbox()

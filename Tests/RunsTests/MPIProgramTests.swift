@@ -31,6 +31,28 @@ import Testing
         #expect(MPIProgram.forwardedVariables(of: environment) == ["HF_HOME", "SCRATCH", "UCX_TLS"])
     }
 
+    @Test("Keepalives are set under the names of PRRTE 3 and 4, and a value of the user under either")
+    func keepalives() {
+        func text(hasPRRTE: Bool) -> String {
+            MPIProgram.keepaliveArguments(hasPRRTE: hasPRRTE, environment: ["PRTE_MCA_oob_tcp_keepalive_probes": "9"])
+                .joined(separator: " ")
+        }
+        #expect(text(hasPRRTE: true).hasPrefix("--prtemca oob_tcp_keepalive_time 1 --prtemca prte_keepalive_time 1"))
+        #expect(text(hasPRRTE: true).hasSuffix("prte_keepalive_intvl 1 --prtemca prte_keepalive_probes 9"))
+        #expect(text(hasPRRTE: false).hasSuffix("oob_tcp_keepalive_intvl 1 --mca oob_tcp_keepalive_probes 3"))
+    }
+
+    @Test(
+        "Fewer cores than the job has get a warning if OpenMP's binding may be the cause",
+        arguments: [
+            (["OMP_PLACES": "cores"], 1, true), (["OMP_PLACES": "cores"], 8, false), ([:], 1, false),
+            (["OMP_PROC_BIND": "FALSE"], 1, false),
+            (["OMP_PROC_BIND": "close", "SLURM_CPUS_ON_NODE": "2"], 2, false),
+        ])
+    func inheritedBinding(environment: [String: String], cores: Int, warns: Bool) {
+        #expect((CoreBinding.warning(environment: environment, ownCores: cores, groupCores: 8) != nil) == warns)
+    }
+
     @Test("Open MPI 5 names a killed rank in its own words")
     func killedRank() {
         var report = MPIRunReport(hosts: ["k1"])

@@ -130,13 +130,29 @@ extension MPIProgram {
     package var supervisedArguments: [String] {
         // mpirun always waits between SIGTERM and SIGKILL, but a rank that must end has nothing to save.
         (hasPRRTE ? ["--output", "tag"] : ["--tag-output"] + daemonParameter("odls_base_sigkill_timeout", 0))
-            // A machine that was switched off is noticed after four seconds. The kernel of a busy one still answers.
-            + [("time", 1), ("intvl", 1), ("probes", 3)].flatMap { daemonParameter("oob_tcp_keepalive_\($0)", $1) }
+            + Self.keepaliveArguments(hasPRRTE: hasPRRTE, environment: ProcessInfo.processInfo.environment)
+    }
+
+    /// With these, a machine that was switched off is noticed after four seconds. The kernel of a busy one still answers.
+    ///
+    /// Open MPI 5 comes with PRRTE 3 or 4, and each ignores the other's names. A value in the environment counts for both.
+    package static func keepaliveArguments(hasPRRTE: Bool, environment: [String: String]) -> [String] {
+        let (variable, option) = daemonSyntax(hasPRRTE: hasPRRTE)
+        return [("time", "1"), ("intvl", "1"), ("probes", "3")].flatMap { setting, usual in
+            let names = (hasPRRTE ? ["oob_tcp", "prte"] : ["oob_tcp"]).map { "\($0)_keepalive_\(setting)" }
+            let value = names.compactMap { environment[variable + $0] }.first ?? usual
+            return names.filter { environment[variable + $0] == nil }.flatMap { [option, $0, value] }
+        }
+    }
+
+    /// What comes before the name of a parameter of the daemons, in the environment and on the command line.
+    private static func daemonSyntax(hasPRRTE: Bool) -> (variable: String, option: String) {
+        hasPRRTE ? ("PRTE_MCA_", "--prtemca") : ("OMPI_MCA_", "--mca")
     }
 
     /// A value in the environment stays.
     private func daemonParameter(_ name: String, _ value: Int) -> [String] {
-        let (variable, option) = hasPRRTE ? ("PRTE_MCA_", "--prtemca") : ("OMPI_MCA_", "--mca")
+        let (variable, option) = Self.daemonSyntax(hasPRRTE: hasPRRTE)
         return getenv(variable + name) == nil ? [option, name, "\(value)"] : []
     }
 

@@ -39,7 +39,15 @@ package enum ThisMachine {
     package static var coreCount: Int {
         // Foundation counts all cores of the machine.
         let allowed = Int(shim_allowed_cores())
-        let count = allowed > 0 ? allowed : ProcessInfo.processInfo.activeProcessorCount
+        return withinQuota(allowed > 0 ? allowed : ProcessInfo.processInfo.activeProcessorCount)
+    }
+
+    /// The cores of the container or batch job, whichever of them this process is bound to.
+    package static var groupCoreCount: Int {
+        withinQuota(ControlGroups().listedCores ?? sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+    }
+
+    private static func withinQuota(_ count: Int) -> Int {
         guard let limit = ControlGroups().cores else { return count }
         return max(1, Int(min(Double(count), limit)))
     }
@@ -108,6 +116,17 @@ package struct ControlGroups: Sendable {
             ]
         }
         return quotas.compactMap(\.self).min()
+    }
+
+    /// The number of cores on which the processes of the group may run; nil if the kernel does not say. It lists them as `0-3,8`.
+    package var listedCores: Int? {
+        let lists = folders(of: "cpuset").compactMap {
+            text("\($0)/cpuset.cpus.effective") ?? text("\($0)/cpuset.effective_cpus")
+        }
+        return lists.last?.matches(of: /(\d+)-?(\d*)/).reduce(0) { count, range in
+            let first = Int(range.1) ?? 0
+            return count + (Int(range.2) ?? first) - first + 1
+        }
     }
 
     /// How many processes of the group the kernel has killed for lack of memory; nil if it does not say.
