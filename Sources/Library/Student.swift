@@ -126,6 +126,7 @@ public struct Student: Sendable {
         }
         let sigmaData = Float(network.configuration.sigmaData)
         let condition = try transform.condition(conditions, seed: seed, sigmaData: sigmaData)
+        if let refusal = network.configuration.refusal(of: condition) { throw .argument("conditions: \(refusal)") }
         let values = try images(of: condition, seed: seed, progress: progress).values
         let limits = transform.conditionLimits
         return Events(

@@ -1,4 +1,4 @@
-import DMDDiffusion
+package import DMDDiffusion
 import DMDFiles
 package import DMDONNX
 import DMDTensors
@@ -84,6 +84,9 @@ extension NetworkConfiguration {
         get { (backbone.family as? ONNXFamily)?.network }
         set { backbone = NetworkType(family: ONNXFamily(network: newValue)) }
     }
+
+    /// Why the ``graph`` cannot read the conditions of some examples; nil if it can, and for other networks.
+    package func refusal(of condition: Condition) -> String? { graph?.indexCheck.fault(conditions: condition.numbers) }
 
     /// Takes over the network of a file and the sizes of its inputs. The data are pictures if ``arraySizes`` is empty.
     package mutating func use(_ network: ONNXNetwork) {

@@ -2,6 +2,8 @@ import DMDKernels
 
 /// The states of an unknown network that its discriminator reads: the last residual sum of each resolution on the way down, up
 /// to the middle of the coarsest. A network without such sums gives the input of its last product.
+///
+/// Only states in which one axis counts the examples are read. Attention along rows or in windows folds other axes into that one.
 struct FeatureChoice: Sendable {
     private struct State {
         let name: String
@@ -13,12 +15,36 @@ struct FeatureChoice: Sendable {
     /// The vector is filled up to a multiple of this, so that the head can split it into groups.
     private static let granule = 32
 
-    init(_ graph: Graph, _ pass: Pass) {
+    /// How the axis that counts the examples is told from others of the same size.
+    enum BatchAxis {
+        /// It follows the batch size, which differs in this pass.
+        case following(Pass)
+        /// For a graph with a fixed batch: no axis before it could have the batch folded in.
+        case outermost
+        /// The first of that size, as in runs of versions up to 0e29875.
+        case first
+
+        fileprivate func find(in sizes: [Int], of name: String, batch: Int) -> Int? {
+            sizes.indices.first { axis in
+                guard sizes[axis] == batch else { return false }
+                switch self {
+                case .following(let other):
+                    var expected = sizes
+                    expected[axis] = other.builder.batch
+                    return other.values[name]?.sizes == expected
+                case .outermost: return batch == 1 || !sizes[..<axis].contains { $0.isMultiple(of: batch) }
+                case .first: return true
+                }
+            }
+        }
+    }
+
+    init(_ graph: Graph, _ pass: Pass, batchAxis: BatchAxis) {
         let builder = pass.builder
         func state(_ name: String?) -> State? {
             guard let name, let x = pass.values[name], x.count > 0,
                 builder.dependence(x).isSuperset(of: [.noisy, .weights]),
-                let batch = x.sizes.firstIndex(of: builder.batch),
+                let batch = batchAxis.find(in: x.sizes, of: name, batch: builder.batch),
                 // Kernels leave the channels last in memory.
                 let channel = x.strides.order.last(where: { $0 != batch && x.sizes[$0] > 1 })
             else { return nil }

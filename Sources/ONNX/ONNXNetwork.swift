@@ -17,6 +17,7 @@ package final class ONNXNetwork: Sendable {
     package let featureWidth: Int
     /// For each condition, the rows of the table that it indexes; nil if it indexes none.
     package let classCounts: [Int?]
+    package let indexCheck: IndexCheck
     let graph: Graph
     let repairs: [Int: [Node]]
     private let features: FeatureChoice
@@ -35,14 +36,14 @@ package final class ONNXNetwork: Sendable {
     /// The network as a single file, without the exporter's stack traces.
     package var file: [UInt8] { graph.file() }
 
-    /// `frozen` names parameters or modules that are not trained.
-    package convenience init(path: String, frozen: [String] = []) throws(ONNXError) {
-        do { try self.init(Graph(path: path), frozen: frozen) } catch {
+    /// `frozen` names parameters or modules that are not trained. With `isEarlier`, it has the features of versions up to 0e29875.
+    package convenience init(path: String, frozen: [String] = [], isEarlier: Bool = false) throws(ONNXError) {
+        do { try self.init(Graph(path: path), frozen: frozen, isEarlier: isEarlier) } catch {
             throw error as? ONNXError ?? .damaged("\(error)")
         }
     }
 
-    init(_ read: Graph, frozen: [String] = []) throws {
+    init(_ read: Graph, frozen: [String] = [], isEarlier: Bool = false) throws {
         try read.checkExport()
         try read.checkOperators()
         try read.checkInputs()
@@ -62,10 +63,16 @@ package final class ONNXNetwork: Sendable {
             graph.initializers[index].data = Data(Array(array.data))
         }
         (self.graph, self.layout, repairs, knownBatch) = (graph, layout, pass.builder.repairs, pass.builder.batch)
-        features = FeatureChoice(graph, pass)
+        let other =
+            isEarlier || graph.fixedBatch != nil || pass.builder.batch == 2 ? nil : try? Pass(graph, layout, batch: 2)
+        features = FeatureChoice(
+            graph, pass, batchAxis: isEarlier ? .first : other.map { .following($0) } ?? .outermost)
+        indexCheck = try IndexCheck(graph, pass)
         featureWidth = try features.vector(pass).sizes[1]
         classCounts = graph.inputs.dropFirst().map(\.width).consecutiveRanges.dropFirst().map { places in
-            pass.builder.lookups.filter { $0.indices.buffer == 1 && places.contains($0.indices.strides.offset) }.map(
+            pass.builder.lookups.filter {
+                $0.indices.buffer == pass.known.buffer && places.contains($0.indices.strides.offset)
+            }.map(
                 \.rows
             ).max()
         }
@@ -123,7 +130,7 @@ package final class ONNXNetwork: Sendable {
             let plan = try? { () throws -> Plan in
                 let pass = try Pass(graph, layout, batch: request.batch)
                 let results = try request.results.map { $0 == .output ? pass.output : try features.vector(pass) }
-                return Plan(pass.builder, results: results, fuses: request.fuses)
+                return Plan(pass.builder, results: try results.map(pass.differentiable), fuses: request.fuses)
             }()
             plans[request] = .some(plan)
             return plan
@@ -135,12 +142,16 @@ package final class ONNXNetwork: Sendable {
 struct Pass {
     let builder: PlanBuilder
     let values: [String: View]
+    /// Time and conditions side by side, `[N, 1 + the conditions' widths]`.
+    let known: View
     let output: View
+    /// The noisy input, and one of the weights.
+    private let sources: [View]
 
     init(_ graph: Graph, _ layout: ParameterLayout, batch: Int) throws {
         let (builder, others) = (PlanBuilder(batch: batch), graph.inputs.dropFirst())
         let x = try builder.add([batch] + graph.inputs[0].sizes, .noisy)
-        let known = try builder.add([batch, others.reduce(0) { $0 + $1.width }], .conditions)
+        known = try builder.add([batch, others.reduce(0) { $0 + $1.width }], .conditions)
         var given = [graph.inputs[0].name: x]
         for (input, places) in zip(others, others.map(\.width).consecutiveRanges) {
             given[input.name] = try builder.split(known.sliced(1, places), axis: 1, into: input.sizes).typed(input.type)
@@ -148,6 +159,7 @@ struct Pass {
         for (index, entry) in layout.entries.enumerated() {
             given[entry.nameInGraph] = try builder.add(entry.shape, .weights, weightIndex: index)
         }
+        sources = [x] + layout.entries.prefix(1).compactMap { given[$0.nameInGraph] }
         (self.builder, values) = (builder, try graph.lowered(by: builder, given: given))
         guard let y = values[graph.output.name], builder.dependence(y).isSuperset(of: [.noisy, .weights]) else {
             throw ONNXError.badExport("its first output does not follow from its first input and its parameters")
@@ -158,6 +170,9 @@ struct Pass {
                 + "prediction, without a learned variance")
         output = try builder.dense(y)
     }
+
+    /// A result that has a gradient by the noisy input and by the weights, if only one of 0.
+    func differentiable(_ result: View) throws -> View { try sources.reduce(result, builder.connected) }
 }
 
 extension ParameterLayout.Entry {

@@ -30,7 +30,9 @@ import Testing
         let refusals = [
             "optimised": try refusal(of: "tabular-mlp") { $0.initializers[1].name = "val_3" },
             "folded": try refusal(of: "diffusion-policy") { $0.initializers[0].name = "onnx::MatMul_12" },
-            "training mode": try refusal(of: "tabular-mlp") { $0.nodes.append(Node("Dropout", ["x"], "y")) },
+            "training mode": try refusal(of: "tabular-mlp") {
+                $0.nodes.append(Node("BatchNormalization", ["x"], "y", ["training_mode": 1]))
+            },
             "a time for each": try refusal(of: "tabular-mlp") { $0.inputs.swapAt(1, 3) },
         ]
         for (cause, text) in refusals { #expect(text.contains(cause) && text.contains("optimize=False")) }

@@ -103,6 +103,30 @@ struct ONNXRunTests {
         }
     }
 
+    @Test("A class outside the teacher's embedding is named before the run")
+    func strayClass() throws {
+        try write(["x": [7], "sort": [], "known": [3]], teacher: "tabular-mlp")
+        #expect {
+            try configuration(TemporaryRun(), "data.conditions=[sort, known]").checkConvention(fresh: true)
+        } throws: {
+            "\($0)".contains("with kind = ") && "\($0)".contains("which has the rows 0 to")
+        }
+    }
+
+    @Test("A run warns if it cannot write its copy of the graph")
+    func unwrittenCopy() throws {
+        try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
+        let run = TemporaryRun()
+        _ = try runAllStages(configuration(run), upTo: .prepare)
+        try AtomicFile.remove(run.layout.graph)
+        try DurableFolder.create(run.layout.graph)
+        _ = try runAllStages(configuration(run), upTo: .prepare)
+        #expect(
+            try Journal.reading(path: run.layout.journal).events().contains {
+                "\($0)".contains("dmd2 sample and exports need this file")
+            })
+    }
+
     @Test("A grid reads a coarse map where it lies, and its student can be exported")
     func maps() throws {
         try write(["x": [1, 8, 8], "latitude": [], "coarse": [4, 4]])

@@ -16,7 +16,7 @@ extension Graph {
         guard !kinds.isEmpty || changed.isEmpty else {
             throw ONNXError.badExport("the exporter has folded or merged the parameters \(changed.listed(most: 3))")
         }
-        if let node = try nodes.first(where: { try $0.operation == "Dropout" || $0.integer("training_mode") != 0 }) {
+        if let node = try nodes.first(where: { try $0.integer("training_mode") != 0 }) {
             throw ONNXError.badExport("\(node.operation) in \(node.module) is in training mode")
         }
     }
@@ -38,6 +38,10 @@ extension Graph {
         if let wide = trained.first(where: { $0.type != .float32 }) {
             throw ONNXError.badExport("\(wide.name) is float64")
         }
+        try require(
+            !trained.isEmpty || frozen.isEmpty,
+            "it has no parameters to train, because all that its output depends on are frozen; take some out of network.frozen, "
+                + "or in Python call requires_grad_() on them")
         guard !trained.isEmpty else { throw ONNXError.badExport("it has no parameters to train") }
         try require(
             trained.reduce(0) { $0 + $1.count } <= Limit.weights,
@@ -53,7 +57,9 @@ extension Graph {
             "Slice",
             "Transpose",
         ]
-        let readCounts = ["Sin": 0, "Cos": 0, "Shape": 0, "CastLike": 1, "Resize": 1, "BatchNormalization": 3]
+        let readCounts = [
+            "Sin": 0, "Cos": 0, "Shape": 0, "CastLike": 1, "Dropout": 1, "Resize": 1, "BatchNormalization": 3,
+        ]
         var shaping: Set = [output.name]
         for node in nodes.reversed() where !passing.contains(node.operation) || !shaping.isDisjoint(with: node.outputs)
         {

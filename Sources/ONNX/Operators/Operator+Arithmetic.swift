@@ -11,11 +11,7 @@ extension Operator {
         "Div": { n, b in
             try b.cast(b.map(.divide, n[0].type.isWhole ? n[0].typed(.float64) : n[0], n[1]), to: n[0].type)
         },
-        "Mod": { n, b in
-            let quotient = try b.map(.divide, n[0].typed(.float64), n[1])
-            let whole = try n.node.integer("fmod") == 1 ? b.cast(quotient, to: .int64) : b.map(.floor, quotient)
-            return try b.map(.subtract, n[0], b.map(.multiply, whole, n[1]))
-        },
+        "Mod": { n, b in try b.remainder(n[0], n[1], truncates: n.node.integer("fmod") == 1) },
         "Neg": { n, b in try b.map(.multiply, n[0], -1) },
         "Reciprocal": { n, b in try b.map(.divide, b.filled(1, [], n[0].type), n[0]) },
         "Sign": { n, b in try b.sign(n[0]) },
@@ -47,18 +43,28 @@ extension Operator {
         "LessOrEqual": { n, b in try b.not(b.map(.less, n[1], n[0])) },
         "GreaterOrEqual": { n, b in try b.not(b.map(.less, n[0], n[1])) },
         "Not": { n, b in try b.not(n[0]) },
-        "IsNaN": { n, b in try b.not(b.map(.equal, n[0], n[0])) },
-        "Where": { n, b in try b.chosen(n[0], n[1], n[2]) },
+        "IsNaN": { n, b in
+            let y = try b.not(b.map(.equal, n[0], n[0]))
+            b.origins[y] = try .isNaN(n[0])
+            return y
+        },
+        "Where": { n, b in
+            // Before set 23, this is how attention treats a query whose keys are all masked.
+            if case .isNaN(let weights) = try b.origins[n[0]], case .softmax(let scores) = b.origins[weights],
+                try weights == n[2], try n[1].count == 1, try n[1].rank <= weights.rank
+            {
+                return try b.softmax(scores, where: b.leavesKey(scores), otherwise: n[1])
+            }
+            return try b.chosen(n[0], n[1], n[2])
+        },
     ]
 
     static let reductions: Table = [
         "ReduceSum": { n, b in try n.reducing { try b.reduced($0, over: $1) } },
         "ReduceMean": { n, b in try n.reducing { try b.mean($0, over: $1) } },
         "ReduceL2": { n, b in try n.reducing { try b.map(.squareRoot, b.reduced($0, times: $0, over: $1)) } },
-        "ReduceMax": { n, b in try n.reducing(b.largest) },
-        "ReduceMin": { n, b in
-            try n.reducing { try b.map(.multiply, b.largest(b.map(.multiply, $0, -1), over: $1), -1) }
-        },
+        "ReduceMax": { n, _ in try n.extremes(sign: 1) },
+        "ReduceMin": { n, _ in try n.extremes(sign: -1) },
         "ReduceProd": { n, b in
             try n.reducing { x, axes in
                 try axes.reduce(x) { x, axis in
@@ -92,6 +98,17 @@ extension Operator {
         }
     }
 
+    /// The maxima, or with the sign -1 the minima. Those of no elements are the opposite end of all values.
+    private func extremes(sign: Double) throws -> View {
+        try reducing { x, axes in
+            guard x.count > 0 else {
+                let sizes = x.sizes.indices.map { axes.contains($0) ? 1 : x.sizes[$0] }
+                return try builder.filled(x.type == .bool ? max(0, -sign) : -sign * .infinity, sizes, x.type)
+            }
+            return try builder.map(.multiply, builder.largest(builder.map(.multiply, x, sign), over: axes), sign)
+        }
+    }
+
     private func reducing(_ reduce: (View, [Int]) throws -> View) throws -> View {
         let (x, given) = (try self[0], try axes(1) ?? [])
         let axes = try given.isEmpty && node.integer("noop_with_empty_axes") == 0 ? Array(x.sizes.indices) : given
@@ -106,6 +123,21 @@ extension PlanBuilder {
 
     fileprivate func sign(_ x: View) throws -> View {
         try map(.subtract, map(.less, filled(0, [], x.type), x), map(.less, x, 0))
+    }
+
+    /// It has the sign of `x` if the division `truncates`, and otherwise that of the divisor.
+    fileprivate func remainder(_ x: View, _ divisor: View, truncates: Bool) throws -> View {
+        let quotient = try map(.divide, x.typed(.float64), divisor)
+        var whole = try truncates ? cast(quotient, to: .int64) : map(.floor, quotient)
+        if x.type.isWhole || uniform(divisor)?.isFinite == true {
+            return try map(.subtract, x, map(.multiply, whole, divisor))
+        }
+        // An infinite divisor makes the quotient 0, also where it is negative, and must not be multiplied by 0.
+        if !truncates {
+            let isNegative = try map(.less, map(.multiply, sign(x), divisor), 0)
+            whole = try map(.subtract, whole, map(.masked, isNegative, not(whole)))
+        }
+        return try map(.subtract, x, map(.masked, map(.multiply, whole, divisor), whole))
     }
 
     func cast(_ x: View, to type: NumberType) throws -> View {

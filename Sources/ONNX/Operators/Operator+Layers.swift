@@ -12,6 +12,14 @@ extension Operator {
         },
         "Einsum": { n, _ in try n.einsum() },
         "Attention": { n, _ in try n.attention() },
+        "Dropout": { n, _ in
+            let isTraining = try n.optional(2) != nil && n.number(2) != 0
+            try require(
+                !isTraining || n.optional(1) != nil && n.number(1) == 0,
+                "it is in training mode, and drops units at random; export after model.eval(), and give each call of "
+                    + "functional.dropout the argument training=self.training")
+            return try n[0]
+        },
         "GroupNormalization": { n, _ in try n.groupNorm(groups: n.node.integer("num_groups")) },
         "InstanceNormalization": { n, _ in try n.groupNorm(groups: n[0].sizes[n[0].axis(1)]) },
         "LayerNormalization": { n, _ in try n.layerNorm(centres: true) },
@@ -103,12 +111,20 @@ extension Operator {
         let scale = try node.number("scale", or: 1 / Double(q.sizes[3]).squareRoot())
         func inPieces() throws -> View {
             var scores = try builder.matrixProduct(builder.map(.multiply, q, scale), k.transposed([0, 1, 3, 2]))
-            for case let mask? in [optional(3), isCausal ? try builder.triangle(of: scores, isUpper: false) : nil] {
+            let earlier = isCausal ? try builder.triangle(of: scores, isUpper: false) : nil
+            for case let mask? in [optional(3), earlier] {
                 let bias =
                     try mask.type == .bool ? builder.map(.masked, builder.filled(-1e30), builder.not(mask)) : mask
                 scores = try builder.map(.add, scores, bias.broadcast(to: scores.sizes))
             }
-            return try builder.matrixProduct(builder.softmax(scores, axis: 3), v)
+            guard var mask = optional(3) else { return try builder.matrixProduct(builder.softmax(scores, axis: 3), v) }
+            if let earlier {
+                mask = try builder.chosen(
+                    earlier, mask, builder.filled(mask.type == .bool ? 0 : -.infinity, [], mask.type))
+            }
+            // A query whose keys are all masked gives zeros.
+            return try builder.matrixProduct(
+                builder.softmax(scores, where: builder.leavesKey(mask), otherwise: builder.filled(0)), v)
         }
         if optional(3) != nil {
             // ONNX Runtime does not broadcast a mask over the queries.

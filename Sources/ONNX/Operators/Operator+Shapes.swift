@@ -92,6 +92,7 @@ extension Operator {
             return try b.reshaped(blocks, [s[0], s[2] / side, s[3] / side, s[1] * side * side]).transposed([0, 3, 1, 2])
         },
         "Gather": { n, b in try b.gathered(n[0], axis: n.axis(or: 0), n[1]) },
+        "GatherElements": { n, _ in try n.gatherElements() },
         "GatherND": { n, b in
             try n.refuse("batch_dims")
             let (rows, indices) = try n.indexedRows()
@@ -193,6 +194,22 @@ extension Operator {
         return (try self[0].sizes, side)
     }
 
+    private func gatherElements() throws -> View {
+        let (whole, indices, axis) = (try self[0], try self[1], try axis(or: 0))
+        let others = whole.sizes.indices.filter { $0 != axis }
+        try require(
+            indices.rank == whole.rank && others.allSatisfy { indices.sizes[$0] <= whole.sizes[$0] },
+            "the sizes \(indices.sizes) do not fit \(whole.sizes)")
+        let x = others.reduce(whole) { $0.sliced($1, 0..<indices.sizes[$1]) }
+        guard let known = try builder.numbers(indices) else { return try builder.picked(x, axis: axis, indices) }
+        let (length, width) = (x.sizes[axis], x.sizes[(axis + 1)...].reduce(1, *))
+        let places = try known.enumerated().map { element, index -> Int in
+            let row = element / width / indices.sizes[axis]
+            return try (row * length + place(index.asIndex, among: length)) * width + element % width
+        }
+        return try builder.reshaped(builder.selected(builder.reshaped(x, [x.count]), axis: 0, places), indices.sizes)
+    }
+
     /// The first input with its indexed axes joined, and the second as places along that one.
     private func indexedRows() throws -> (rows: View, indices: View) {
         let (x, tuples) = (try self[0], try self[1])
@@ -204,6 +221,7 @@ extension Operator {
         }
         var indices = tuples
         if sizes.count != 1 {
+            builder.lookups += sizes.enumerated().map { (tuples.sliced(last, $0..<$0 + 1), $1, builder.nodeIndex) }
             let positive = try builder.map(.add, tuples, times(builder.map(.less, tuples, 0), sizes))
             indices = try builder.reduced(times(positive, Strides(sizes).steps), over: [last])
         }
@@ -219,10 +237,13 @@ extension Operator {
         var x = try self[0]
         for (index, axis) in axes.enumerated() where pads[index] != 0 || pads[axes.count + index] != 0 {
             let size = x.sizes[axis]
-            let period = mode == "wrap" ? size : max(1, 2 * size - 2)
+            // Negative pads cut first, and only the rest is wrapped.
+            let (cut, cutAtEnd) = mode == "wrap" ? (max(0, -pads[index]), max(0, -pads[axes.count + index])) : (0, 0)
+            let period = mode == "wrap" ? size - cut - cutAtEnd : max(1, 2 * size - 2)
+            try require(period > 0, "its pads leave nothing to wrap")
             let places = try builder.table(pads[index] + size + pads[axes.count + index]) { target -> Int? in
                 let place = target - pads[index]
-                let phase = (place % period + period) % period
+                let phase = cut + ((place - cut) % period + period) % period
                 switch mode {
                 case "constant": return (0..<size).contains(place) ? place : nil
                 case "edge": return min(max(0, place), size - 1)

@@ -73,6 +73,13 @@ struct Operator {
 extension Graph {
     /// Throws one error for all operators that we lack.
     func checkOperators() throws {
+        if let node = nodes.first(where: {
+            $0.operation.hasPrefix("Random") || ["Bernoulli", "Multinomial"].contains($0.operation)
+        }) {
+            throw ONNXError.unsupported(
+                "it draws random numbers (\(node.operation) in \(node.module)); switch off the dropping of labels or units, or give "
+                    + "the denoising network itself instead of a module that adds the noise")
+        }
         let unknown = Dictionary(grouping: nodes.filter { !Operator.names.contains($0.operation) }, by: \.operation)
         let texts = unknown.map { "\($0) (in \(Set($1.map(\.module)).sorted().listed(most: 4)))" }.sorted()
         try require(

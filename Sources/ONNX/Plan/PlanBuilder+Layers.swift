@@ -88,6 +88,19 @@ extension PlanBuilder {
         return y
     }
 
+    /// Whether any score along the last axis is above -∞, or any element of a boolean mask is true. The axis stays, with size 1.
+    func leavesKey(_ mask: View) throws -> View {
+        let most = try reduced(mask, over: [mask.rank - 1], .maximum)
+        return try not(map(.equal, most, mask.type == .bool ? 0 : -.infinity))
+    }
+
+    /// The softmax along the last axis. Rows without a key become `otherwise`, and pass no NaN to the gradient.
+    func softmax(_ scores: View, where hasKey: View, otherwise: View) throws -> View {
+        if uniform(hasKey) == 1 { return try softmax(scores, axis: scores.rank - 1) }
+        let weights = try softmax(map(.masked, scores, hasKey), axis: scores.rank - 1)
+        return try uniform(otherwise) == 0 ? map(.masked, weights, hasKey) : chosen(hasKey, weights, otherwise)
+    }
+
     /// Attention of arrays `[N, heads..., tokens, channels]` in one kernel; nil if that does not take these sizes.
     func attended(_ q: View, _ k: View, _ v: View, scale: Double, isCausal: Bool = false) throws -> View? {
         guard q.rank > 2, q.count > 0, k.sizes == v.sizes, q.sizes.dropLast(2) == k.sizes.dropLast(2),

@@ -57,6 +57,8 @@ final class PlanBuilder {
     struct Buffer {
         let count: Int
         var dependence: Dependence = []
+        /// The part of it that gradients reach. They end at roundings and comparisons.
+        var slopes: Dependence = []
         /// Those of a constant.
         var numbers: [Double]?
         var weightIndex: Int?
@@ -67,7 +69,7 @@ final class PlanBuilder {
         case scaled(View, by: Double)
         case reshaped(View)
         case matrixProduct(View, View)
-        case softmax(View)
+        case softmax(View), isNaN(View)
         case softplus(View), tanhOfSoftplus(View), logistic(View)
         case standardised(View, epsilon: Float)
     }
@@ -76,8 +78,8 @@ final class PlanBuilder {
     private(set) var buffers: [Buffer] = []
     private(set) var steps: [Step] = []
     var origins: [View: Origin] = [:]
-    /// Indices that are known only at run time, and the rows of the table that they choose from.
-    private(set) var lookups: [(indices: View, rows: Int)] = []
+    /// Indices that are known only at run time, the rows of the table that they choose from, and the node that does so.
+    var lookups: [(indices: View, rows: Int, node: Int)] = []
     /// The node at work. Its number is the same for every batch size.
     var nodeIndex = 0
     /// What other programs need in place of some nodes, by their numbers.
@@ -92,7 +94,10 @@ final class PlanBuilder {
 
     func add(_ sizes: [Int], _ dependence: Dependence, weightIndex: Int? = nil) throws -> View {
         try require(buffers.count < Limit.steps, "it is beyond the limit of \(NumberText.count(Limit.steps)) values")
-        buffers.append(Buffer(count: try Limit.count(of: sizes), dependence: dependence, weightIndex: weightIndex))
+        buffers.append(
+            Buffer(
+                count: try Limit.count(of: sizes), dependence: dependence, slopes: dependence, weightIndex: weightIndex)
+        )
         return View(buffer: buffers.count - 1, strides: Strides(sizes))
     }
 
@@ -146,6 +151,9 @@ final class PlanBuilder {
     func emit(_ operation: Step.Operation, _ operands: [View], _ sizes: [Int]) throws -> View {
         let result = try add(sizes, operands.reduce([]) { $0.union(dependence($1)) })
         try require((operands + [result]).allSatisfy { $0.count > 0 }, "it computes with an empty array")
+        buffers[result.buffer].slopes = operands.indices.filter(operation.hasSlope).reduce([]) {
+            $0.union(buffers[operands[$1].buffer].slopes)
+        }
         steps.append(Step(operation: operation, operands: operands, result: result))
         return result.typed(operands[0].type)
     }
@@ -233,15 +241,30 @@ final class PlanBuilder {
             let places = try known.map { try place($0.asIndex, among: x.sizes[axis]) }
             return try split(selected(x, axis: axis, places), axis: axis, into: indices.sizes)
         }
+        // In a product, an infinite entry would spoil the rows that do not choose it.
+        if buffers[x.buffer].numbers?.contains(where: { !Float($0).isFinite }) == true {
+            let places = try reshaped(indices, x.sizes.indices.map { $0 == axis ? indices.count : 1 })
+            return try split(picked(x, axis: axis, places), axis: axis, into: indices.sizes)
+        }
         let (own, new) = (Array(0..<x.rank), Array(x.rank..<x.rank + indices.rank))
         return try contracted(
             oneHot(indices, rows: x.sizes[axis]), new + [axis], x, own, to: own[..<axis] + new + own[(axis + 1)...]
         ).typed(x.type)
     }
 
+    /// For each of the `indices`, the element of `x` that has this place along an axis, and the index's own place along the others.
+    func picked(_ x: View, axis: Int, _ indices: View) throws -> View {
+        let (rows, last) = (x.sizes[axis], x.rank)
+        var order = Array(0...last)
+        order.swapAt(axis, last)
+        let candidates = try reshaped(x, x.sizes + [1]).transposed(order)
+        return try reduced(map(.masked, candidates, oneHot(indices, rows: rows)), over: [last]).transposed(
+            Array(0..<last))
+    }
+
     /// Adds a last axis of `rows`.
     func oneHot(_ indices: View, rows: Int) throws -> View {
-        lookups.append((indices, rows))
+        lookups.append((indices, rows, nodeIndex))
         let places = try map(.add, indices, map(.multiply, map(.less, indices, 0).typed(.int64), Double(rows)))
         return try map(.equal, reshaped(places, indices.sizes + [1]), constant(table(rows, Double.init))).typed(
             .float32)
@@ -298,6 +321,12 @@ final class PlanBuilder {
 
     func chosen(_ mask: View, _ then: View, _ otherwise: View) throws -> View {
         try map(.add, map(.masked, then, mask), map(.masked, otherwise, map(.equal, mask, 0)))
+    }
+
+    /// The same numbers. If no gradient leads from them to `source`, one of 0 now does, because a backward pass expects one.
+    func connected(_ y: View, to source: View) throws -> View {
+        if buffers[y.buffer].slopes.isSuperset(of: dependence(source)) { return y }
+        return try map(.add, y, map(.masked, source.with(Strides([1])), 0))
     }
 
     /// The sums of x, or of its products with a `factor`, or the maxima without a gradient. The axes stay, with size 1.

@@ -30,6 +30,12 @@ struct Step: Sendable {
         case convolution(Convolution)
         /// Any other, which is not fused.
         case layer(@Sendable ([Variable]) -> Variable)
+
+        /// False if no gradient ever reaches this operand.
+        func hasSlope(_ operand: Int) -> Bool {
+            guard case .map(let function, _, let update) = self else { return true }
+            return update != .maximum && function.hasSlope(operand)
+        }
     }
 
     var operation: Operation

@@ -158,11 +158,11 @@ private func excerpt(of node: Node) -> String {
 /// A condition on several keys at once.
 package struct ConfigurationRelation<Configuration: Sendable>: Sendable {
     /// The key that an error message names: the one that a reader would change.
-    let key: String
+    package let key: String
     /// The other keys that the condition reads. It is not checked if one of the keys has a wrong value.
     let others: [String]
     /// Returns the fault and its remedy, or nil.
-    let problem: @Sendable (Configuration) -> String?
+    package let problem: @Sendable (Configuration) -> String?
 
     package init(_ key: String, _ others: [String], _ problem: @escaping @Sendable (Configuration) -> String?) {
         (self.key, self.others, self.problem) = (key, others, problem)
@@ -202,11 +202,12 @@ package struct FormerDefault<Configuration: Sendable>: Sendable {
 /// | 2 | up to 07f00f7 | it has that key, but no `run.defaults` |
 /// | 3 | up to 0ee599d | `run.defaults: 3` |
 /// | 4 | up to 4662535 | `run.defaults: 4` |
-/// | 5 | since then | `run.defaults: 5` |
+/// | 5 | up to 0e29875 | `run.defaults: 5` |
+/// | 6 | since then | `run.defaults: 6` |
 package enum DefaultsVersion {
     /// The version of today's defaults. Raise it if you change a default after a release, and enter the old value into
     /// the configuration's `formerDefaults`.
-    package static let current = 5
+    package static let current = 6
 
     static let key = "run.defaults"
     /// A run records every key, but users never write all of these.

@@ -167,11 +167,13 @@ extension RunConfiguration {
     /// Latents do not exist before a run. Their teacher is tried once they do, like other given ones.
     var checksConvention: Bool { teacher.isONNX && data.autoencoder.isEmpty }
 
-    /// The result of the ``ConventionCheck``, if the run has one.
+    /// The result of the ``ConventionCheck``, if the run has one. Indices outside the teacher's tables come first.
     package var conventionFinding: Finding? {
-        guard checksConvention else { return nil }
+        guard teacher.isONNX else { return nil }
         do {
             let (denoiser, examples) = (Denoiser(network), try kind.open())
+            if let finding = try indexFinding(on: examples) { return finding }
+            guard checksConvention else { return nil }
             let weights = try StoredTeacher(self, denoiser: denoiser).weights
             weights.device = nil
             let some = (0..<examples.count).spread(atMost: min(4096, max(32, (1 << 17) / examples.elementCount)))

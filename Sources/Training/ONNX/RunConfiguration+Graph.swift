@@ -29,7 +29,7 @@ extension RunConfiguration {
     }
 
     func graph(at path: String) throws(ConfigurationError) -> ONNXNetwork {
-        do { return try ONNXNetwork(path: path, frozen: network.frozen) } catch {
+        do { return try ONNXNetwork(path: path, frozen: network.frozen, isEarlier: run.defaults <= 5) } catch {
             let status: ExitStatus = if case .missing = error { .inputMissing } else { .badData }
             throw .unusableFile(
                 key: "teacher.weights", reason: (status == .badData ? "\(path): " : "") + "\(error)", status: status)

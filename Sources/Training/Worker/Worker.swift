@@ -70,6 +70,20 @@ package final class Worker {
         return ending
     }
 
+    /// Writes what other commands need to know about the networks. Training can do without, so a failure only warns and returns false.
+    private func recordNetwork() throws -> Bool {
+        guard let lead else { return true }
+        do {
+            try configuration.recordNetwork()
+            return true
+        } catch {
+            try lead.notice(
+                "warning: \(error); dmd2 sample and exports need this file, so the run tries again whenever it ends or starts"
+            )
+            return false
+        }
+    }
+
     private func runStages() throws -> WorkerEnding {
         for doubt in configuration.doubts { try lead?.notice("\(doubt.fact); \(doubt.advice)") }
         if let device = NetworkDevice.ofProcess {
@@ -81,11 +95,9 @@ package final class Worker {
             }
         }
         let examples = try prepareData()
-        if lead != nil {
-            try configuration.recordDataFiles()
-            // On a full disk, the next start writes it.
-            try? configuration.recordNetwork()
-        }
+        if lead != nil { try configuration.recordDataFiles() }
+        let isRecorded = try recordNetwork()
+        defer { if !isRecorded { _ = try? recordNetwork() } }
         guard plan.names != [RunStage.prepare.rawValue] else { return .finished }
         let images = TrainingImages(examples, seed: seed)
         let precision = try agreedPrecision()

@@ -27,8 +27,11 @@ package struct SampledArrays {
             try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
             ?? kind.someConditions(count: count, seed: seed)
         var examples: [Double] = []
-        try sampler.forEachBatch(of: transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData), seed: seed)
-        { range, rows in
+        let condition = try transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData)
+        if let refusal = configuration.network.refusal(of: condition) {
+            throw DMDError.argument("conditions: \(refusal)")
+        }
+        try sampler.forEachBatch(of: condition, seed: seed) { range, rows in
             examples += try transform.examples(
                 rows.elements, conditions: conditions[range], seed: seed, sigmaData: kind.sigmaData
             )
