@@ -76,14 +76,15 @@ struct ShortRecipeTests {
     /// Without imitation, the student's first points lie between the centres. A loss with the wrong sign leaves them there or
     /// drives them off.
     @Test(
-        "Each loss alone leads the student to the data",
+        "Each loss alone leads the student to both kinds of points",
         arguments: ["matchingWeight", "ganWeight", "observableShare", "coverageShare"])
     func eachLoss(kept: String) throws {
         let run = TemporaryRun()
         let others = ["matchingWeight", "ganWeight", "observableShare", "coverageShare"].filter { $0 != kept }
         let configuration = try Self.configuration(run, others.map { "distil.\($0)=0" } + ["evaluate.student=average"])
         let (rare, common) = Self.shares(try Self.points(of: Self.student(configuration)))
-        #expect(rare + common > 0.7, "\(rare), \(common)")
+        // So few updates of a single loss give the rare kind 3 to 6% of the points. All its 20% take the whole recipe.
+        #expect(rare > 0.02 && common > 0.65 && rare + common > 0.7, "\(rare), \(common)")
     }
 
     @Test("A later student replaces the kept one, unless it is clearly further from the data than the nearest so far")
