@@ -77,7 +77,7 @@ package final class GradientReduction {
     /// became complete in the sum before, on average.
     private var orders: [[Int]]
 
-    /// Traps unless `microbatchCount` is a power of two and at least the number of ranks.
+    /// Traps unless `microbatchCount` is at least the number of ranks.
     package init(_ mode: ReductionMode, of networks: [SummedNetwork], microbatchCount: Int, link: any Link) {
         let (rank, rankCount) = (link.rank, link.machines.rankCount)
         precondition(
@@ -107,14 +107,14 @@ package final class GradientReduction {
         then use: @escaping (GradientSum) -> Void
     ) throws {
         let network = networks[index]
-        var (sums, pending, metrics) = ([PartialSum](), PendingSubtrees(), [Float]())
+        var (sums, pending, metrics) = ([PartialSum](), PendingSubtrees(of: tree), [Float]())
         defer { departure = nil }
         for microbatch in ownMicrobatches {
             // The sum of another network may still hold the buffers.
             try agenda.finish { !free.isEmpty }
             let storage = free.removeLast()
             let gradient = ParameterValues(Tensor(storage, offset: 0, shape: Shape(network.elementCount)))
-            let mergeCount = mode == .stable ? pending.push(Subtree(level: 0, index: microbatch)) : sums.count
+            let mergeCount = mode == .stable ? pending.push(microbatch..<microbatch + 1) : sums.count
             sums.append((storage, gradient))
             let operands = Array(sums.suffix(mergeCount + 1))
             sums.removeLast(mergeCount)
@@ -206,9 +206,9 @@ package final class GradientReduction {
             let sums = turns.indices.map { bucket in figures.reduce(0) { $0 + $1[$1.count - turns.count + bucket] } }
             orders[index].sort { sums[$0] < sums[$1] }
             let all = zip(figures, pieces.counts).flatMap { $0.dropFirst($1).dropLast(turns.count).map { Float($0) } }
-            let leaves = (0..<tree.microbatchCount).map { Subtree(level: 0, index: $0) }
-            let metrics = leaves.merging(
-                leaves.map { Array(all[($0.index * network.metricCount)...].prefix(network.metricCount)) }
+            let leaves = (0..<tree.microbatchCount).map { $0..<$0 + 1 }
+            let metrics = tree.merging(
+                leaves, leaves.map { Array(all[($0.lowerBound * network.metricCount)...].prefix(network.metricCount)) }
             ) { left, right, _ in zip(left, right).map(+) }
             let squares = network.isShared ? network.ownership.total(ofPieces: figures) : nil
             use(GradientSum(gradient: gradient, sumOfSquares: squares, metrics: metrics[0]))

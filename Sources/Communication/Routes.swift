@@ -10,7 +10,7 @@ struct Routes {
 
     private let rank: Int
     private let machines: Machines
-    private let microbatchCount: Int
+    private let tree: MicrobatchTree
     /// The ranks of this machine, and the other machines.
     private let here: Range<Int>, others: [Range<Int>]
     /// The ranks whose proxy on this machine is this rank.
@@ -20,7 +20,7 @@ struct Routes {
 
     init(rank: Int, _ machines: Machines, _ tree: MicrobatchTree) {
         let here = machines.neighbours(of: rank)
-        (self.rank, self.machines, microbatchCount) = (rank, machines, tree.microbatchCount)
+        (self.rank, self.machines, self.tree) = (rank, machines, tree)
         (self.here, others) = (here, machines.ranks.filter { $0 != here })
         represented = (0..<machines.rankCount).filter { machines.proxy(of: $0, on: here) == rank }
         subtreesOfRanks = here.map { tree.subtrees(of: $0) }
@@ -50,9 +50,9 @@ struct Routes {
         }
         func ownSums(_ part: Range<Int>) -> [Floats] { own.map { Floats(rebasing: $0[part]) } }
         func merge(_ subtrees: [[Subtree]], _ sums: [Floats], of part: Range<Int>) -> [Floats] {
-            Array(subtrees.joined()).merging(sums) { left, right, parent in
+            tree.merging(Array(subtrees.joined()), sums) { left, right, parent in
                 // What was in the place of the total is an operand of this addition, or an earlier one has used it.
-                let sum = parent.microbatches.count == microbatchCount ? ownSums(part)[0] : left
+                let sum = parent.count == tree.microbatchCount ? ownSums(part)[0] : left
                 leg.additions.append((left, right, sum))
                 return sum
             }

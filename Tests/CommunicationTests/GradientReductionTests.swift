@@ -5,7 +5,7 @@ import DMDTensors
 import Testing
 
 struct GradientReductionTests {
-    static let shapes = [8, 16].flatMap { microbatchCount in (1...8).map { (microbatchCount, $0) } }
+    static let shapes = [8, 11, 12, 16].flatMap { microbatchCount in (1...8).map { (microbatchCount, $0) } }
 
     @Test("The stable sum has the bits of the naive tree on every rank, at any number of ranks", arguments: shapes)
     func stable(microbatchCount: Int, rankCount: Int) throws {
@@ -70,26 +70,29 @@ struct GradientReductionTests {
     private static let even = MicrobatchGradients.layout([Int](repeating: 32, count: 24))
 
     private static func shared(
-        _ layout: ParameterLayout, _ precision: ElementType = .float32, on link: any Link
+        _ layout: ParameterLayout, _ precision: ElementType = .float32, microbatchCount: Int = 16, on link: any Link
     ) -> (optimizer: NetworkOptimizer, reduction: GradientReduction) {
         var owner = Owner(rank: link.rank, of: link.machines.rankCount)
         owner.partLength = 32
         let optimizer = NetworkOptimizer(
             NetworkWeights(layout, precision: precision), AdamWConfiguration(), keepsAverage: false, owner: owner)
         let network = SummedNetwork(optimizer, rankCount: owner.rankCount, metricCount: 1)
-        return (optimizer, GradientReduction(.stable, of: [network], microbatchCount: 16, link: link))
+        return (optimizer, GradientReduction(.stable, of: [network], microbatchCount: microbatchCount, link: link))
     }
 
     @Test(
         "Each owner gets the bits of the naive tree, however ranks are spread and whenever buckets leave",
-        arguments: ["aaaa", "aabb", "abcd", "abb", "aaabc", "abab", "aabbbcdd"], [false, true])
-    func machines(names: String, isEarly: Bool) throws {
+        arguments: ["aaaa", "aabb", "abcd", "abb", "aaabc", "abab", "aabbbcdd"],
+        [(16, false), (16, true), (9, true), (12, false)])
+    func machines(names: String, way: (Int, Bool)) throws {
+        let (microbatchCount, isEarly) = way
         let layout = MicrobatchGradients.layout([100, 3, 200, 30, 7, 64, 64, 20, 90])
         let expected = MicrobatchGradients.naiveSum(
-            step: 0, microbatches: 0..<16, elementCount: layout.elementCount + 1)
+            step: 0, microbatches: 0..<microbatchCount, elementCount: layout.elementCount + 1)
         let found = try InProcessCommunicator.run(rankCount: names.count) { communicator in
             let (optimizer, reduction) = Self.shared(
-                layout, on: CommunicatorLink(communicator, Machines(names: names.map(String.init))))
+                layout, microbatchCount: microbatchCount,
+                on: CommunicatorLink(communicator, Machines(names: names.map(String.init))))
             #expect(optimizer.ownership.buckets.count > 1)
             let sum = try MicrobatchGradients.reduce(step: 0, with: reduction, isEarly: isEarly)
             let own = Array(optimizer.ownership.parts(of: communicator.rank).joined()) + [layout.elementCount]

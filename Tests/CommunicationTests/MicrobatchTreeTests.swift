@@ -2,7 +2,9 @@ import DMDCommunication
 import Testing
 
 struct MicrobatchTreeTests {
-    static let shapes = [1, 2, 8, 16].flatMap { microbatchCount in (1...microbatchCount).map { (microbatchCount, $0) } }
+    static let shapes = [1, 2, 3, 8, 12, 16].flatMap { microbatchCount in
+        (1...microbatchCount).map { (microbatchCount, $0) }
+    }
 
     @Test("Every microbatch belongs to exactly one rank, and the counts differ by at most one", arguments: shapes)
     func partition(microbatchCount: Int, rankCount: Int) {
@@ -18,9 +20,9 @@ struct MicrobatchTreeTests {
         let tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount)
         for rank in 0..<rankCount {
             let subtrees = tree.subtrees(of: rank)
-            #expect(subtrees.flatMap { Array($0.microbatches) } == Array(tree.microbatches(of: rank)))
+            #expect(subtrees.flatMap { Array($0) } == Array(tree.microbatches(of: rank)))
             for (left, right) in zip(subtrees, subtrees.dropFirst()) {
-                #expect(!(left.level == right.level && left.index % 2 == 0))
+                #expect(!tree.isSubtree(left.lowerBound..<right.upperBound))
             }
         }
     }
