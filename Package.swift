@@ -195,7 +195,7 @@ let package = Package(
             [
                 "DMDRecipe", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
                 "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
-                "DMDTrainingTestSupport",
+                "DMDTestSupport", "DMDTrainingTestSupport",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(

@@ -25,7 +25,7 @@ extension Pace {
     package init(measuring run: RunConfiguration, _ sample: DataSample, secondsEach: Double) throws {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
         let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
-        let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: 0)
+        let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: DataBytes())
         let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
         self = try InProcessCommunicator.run(rankCount: threads) { [observables = sample.observables] in
             try Pace(run, observables, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))

@@ -17,7 +17,13 @@ package struct Recipe {
 
     /// What the user has set. It wins over every rule.
     private let given: RunConfiguration, givenKeys: Set<String>
+    private var givenType: NetworkConfiguration.NetworkType? {
+        givenKeys.contains("network.type") ? given.network.backbone : nil
+    }
     private let budget: Budget
+
+    /// Where messages say that a wrong key stands.
+    private static let location = "the chosen settings"
 
     /// Each start reads them from the files.
     private static let keysFromArrays = [
@@ -27,7 +33,9 @@ package struct Recipe {
     /// The keys that do not depend on what the data hold: the run is named after them, and has a rank for each core.
     ///
     /// Throws: if an override is wrong.
-    package static func draft(source: String, overrides: [String]) throws(ConfigurationError) -> RunConfiguration {
+    package static func draft(source: String, overrides: [String], cores: Int = ThisMachine.coreCount)
+        throws(ConfigurationError) -> RunConfiguration
+    {
         let file = URL(fileURLWithPath: source).standardizedFileURL.lastPathComponent.drop { $0 == "." }
         let name = String(
             file.prefix { $0 != "." }.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") ? $0 : "-" }
@@ -40,21 +48,27 @@ package struct Recipe {
                 distil: {recipe: short}
                 """, overrides: overrides)
         if !keys(of: overrides).contains("launch.ranks") {
-            draft.launch.ranks = max(1, ThisMachine.coreCount / draft.launch.threadsPerRank)
+            draft.launch.ranks = max(1, cores / draft.launch.threadsPerRank)
         }
         return draft
     }
 
-    private static func keys(of overrides: [String]) -> Set<String> {
-        Set(overrides.map { String($0.prefix { $0 != "=" }) })
+    /// The keys that overrides set, by their present names.
+    package static func keys(of overrides: [String]) -> Set<String> {
+        let typed = overrides.map { String($0.prefix { $0 != "=" }) }
+        return Set(typed.map { name in RunConfiguration.schema.first { $0.formerName == name }?.name ?? name })
     }
 
     /// Reads a sample of the data, and times the networks for a few seconds. It writes nothing.
     ///
-    /// Throws: if the data cannot be used, or if the overrides do not fit them or each other.
-    package init(source: String, minutes: Double, calls: Int, overrides: [String]) throws {
+    /// Throws: if the data cannot be used, if the overrides do not fit them or each other, or if the memory is too small.
+    package init(
+        source: String, minutes: Double, calls: Int, overrides: [String], cores: Int = ThisMachine.coreCount,
+        timing: (RunConfiguration, DataSample, _ secondsEach: Double) throws -> Pace = Pace.init(
+            measuring:_:secondsEach:)
+    ) throws {
         let start = monotonicSeconds()
-        given = try Self.draft(source: source, overrides: overrides)
+        given = try Self.draft(source: source, overrides: overrides, cores: cores)
         (run, givenKeys) = (given, Self.keys(of: overrides))
         budget = Budget(seconds: 60 * minutes, cores: given.launch.threadsOfAllRanks, calls: calls)
         if given.launch.findsHosts(), !givenKeys.contains("launch.ranks") {
@@ -64,13 +78,24 @@ package struct Recipe {
 
         let (shape, count) = try surveyData()
         if try !takeTeachersNetwork() {
-            apply { [budget] in $0.network = Rules.network($0.network, shape, count: count, budget) }
+            apply { [budget, givenType] in
+                $0.network = Rules.network($0.network, type: givenType, shape, count: count, budget)
+            }
         }
-        apply { [budget] in Rules.setBatches(&$0, shape, budget) }
+        try refuse(run.network.faults.map { ($0.key, $0.problem) })
+        chooseLaunch(shape) { _ in true }
         run.imitate.steps = 1
         try reload()
 
         let examples = try run.kind.open()
+        let dataBytes = run.dataBytes(of: examples)
+        // The sample takes as much memory as the preparation.
+        if let limit = run.launch.memoryBytes, dataBytes.preparing > limit {
+            throw CommandFailure(
+                .unavailable,
+                "preparing \(source) takes about \(dataBytes.preparing >> 20) MiB, but the machine has \(limit >> 20) MiB: use smaller "
+                    + "examples or fewer arrays; if the machine has more, set launch.memoryGiB")
+        }
         let sample = try run.kind.sample(
             of: examples, count: min(2000, max(100, (1 << 21) / shape.count)))
         guard !sample.examples.isEmpty else {
@@ -95,10 +120,13 @@ package struct Recipe {
         }
         apply { Rules.setTrainingFromWaves(&$0, calls: calls) }
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
+        try refuse(
+            RunConfiguration.relations.compactMap { relation in relation.problem(run).map { (relation.key, $0) } })
+        try fitIntoMemory(shape, dataBytes, cores: cores)
 
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
-        pace = try Pace(measuring: run, sample, secondsEach: min(5, budget.seconds / 400))
+        pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
         apply { [pace, budget, givenKeys] in
             Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
@@ -123,7 +151,52 @@ package struct Recipe {
     /// Checks the configuration as a run does, and takes what its files say.
     private mutating func reload() throws(ConfigurationError) {
         run.take(givenKeys.contains, from: given)
-        run = try RunConfiguration.parse(yaml: yaml, fileName: "the chosen settings")
+        run = try RunConfiguration.parse(yaml: yaml, fileName: Self.location)
+    }
+
+    /// Networks and stages trap on keys that do not fit together, so this comes before they are built.
+    private func refuse(_ faults: [(key: String, problem: String)]) throws(ConfigurationError) {
+        guard faults.isEmpty else {
+            throw .faulty(faults.map { ConfigurationFault(location: Self.location, key: $0.key, problem: $0.problem) })
+        }
+    }
+
+    // MARK: - Ranks
+
+    /// Sets ranks, threads and batches: the most ranks that are busy and that `fit`, or else the fewest.
+    private mutating func chooseLaunch(_ shape: ExampleShape, fit: (RunConfiguration) -> Bool) {
+        let threads = given.launch.threadsPerRank
+        let launches =
+            givenKeys.contains("launch.ranks")
+            ? [(ranks: given.launch.ranks, threads: threads)]
+            : Rules.launches(cores: budget.cores, threads: givenKeys.contains("launch.threadsPerRank") ? threads : nil)
+        for launch in launches {
+            apply { [budget, givenKeys] run in
+                (run.launch.ranks, run.launch.threadsPerRank) = launch
+                Rules.setBatches(&run, shape, budget, isGiven: givenKeys.contains)
+            }
+            if Rules.keepsRanksBusy(run), fit(run) { return }
+        }
+    }
+
+    /// Takes fewer ranks if they would leave less than a tenth of the memory. Throws if the run does not fit even then.
+    private mutating func fitIntoMemory(_ shape: ExampleShape, _ dataBytes: DataBytes, cores: Int)
+        throws(MemoryShortage)
+    {
+        guard let limit = run.launch.memoryBytes, !run.launch.findsHosts() else { return }
+        func fit(_ run: RunConfiguration) -> Bool {
+            run.launch.ranks * run.rankBytes(dataBytes: dataBytes) <= limit / 10 * 9
+        }
+        if fit(run) { return }
+        let most = run.launch.ranks
+        chooseLaunch(shape, fit: fit)
+        // Settings with more ranks than cores are meant for another machine.
+        try run.checkMemory(ranksHere: min(run.launch.ranks, cores), dataBytes: dataBytes)
+        if run.launch.ranks < most {
+            notes.append(
+                "the memory is too small for \(most) ranks, so the run has \(run.launch.ranks) with \(counted(run.launch.threadsPerRank, "thread")) each"
+            )
+        }
     }
 
     // MARK: - Data
@@ -168,13 +241,13 @@ package struct Recipe {
         }
         // A network that reads any shape lets the files tell theirs.
         let hasRings = try run.data.transform == .quantiles && run.data.openCalorimeter()?.grid != nil
-        run.network.backbone =
-            hasRings && (!givenKeys.contains("network.type") || given.network.backbone == .rings) ? .rings : .grid
+        run.network.backbone = hasRings && [nil, .rings].contains(givenType) ? .rings : .grid
         run.network.readsMaps = true
         try ArrayKind.readFiles(into: &run)
-        let isGrid = !givenKeys.contains("network.type") || given.network.backbone == .grid
+        let isGrid = [nil, .grid].contains(givenType)
         run.network.readsMaps = run.network.hasMapConditions && isGrid && !run.data.transform.dividesEnergy
-        let isRow = run.data.transform.dividesEnergy && run.network.backbone != .rings
+        let isRow =
+            run.data.transform.dividesEnergy && run.network.backbone != .rings && [nil, .mlp].contains(givenType)
         let shape = isRow ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
         let examples = try run.kind.open()
         if let symmetry = try ArrayKind(run).symmetry(of: examples) {

@@ -72,30 +72,56 @@ package enum Rules {
     // MARK: - Network
 
     /// The largest network of its kind that the time allows, and that `count` examples can fill without being learnt by heart.
-    /// `network` has the sizes of the data.
-    package static func network(_ network: NetworkConfiguration, _ shape: ExampleShape, count: Int, _ budget: Budget)
-        -> NetworkConfiguration
-    {
+    /// `network` has the sizes of the data. Without a `type`, their shape decides. The result has faults if the type cannot read them.
+    package static func network(
+        _ network: NetworkConfiguration, type: NetworkConfiguration.NetworkType? = nil, _ shape: ExampleShape,
+        count: Int, _ budget: Budget
+    ) -> NetworkConfiguration {
         let isRow = shape.gridSizes.isEmpty
         let mostOperations = usualOperations(network, isRow: isRow) * budget.scale.squareRoot()
         let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
-        let candidates = (0..<16).lazy.map { size in
-            network.backbone == .rings
-                ? rings(network, size: size)
-                : isRow ? mlp(network, size: size) : grid(network, shape, size: size, mostOperations: mostOperations)
+        var data = network
+        data.backbone = type ?? (network.backbone == .rings ? .rings : isRow ? .mlp : .grid)
+        let candidates = (0..<16).map { size in
+            switch data.backbone {
+            case .rings: rings(data, size: size)
+            case .mlp: mlp(data, size: size)
+            case .grid: grid(data, shape, size: size, mostOperations: mostOperations)
+            case .dit: transformer(data, size: size)
+            default: uNet(data, size: size)
+            }
         }
         let fitting = candidates.prefix { candidate in
+            guard candidate.faults.isEmpty else { return false }
             let denoiser = Denoiser(candidate)
             return Double(denoiser.layout.parameterCount) <= mostWeights && operations(of: denoiser) <= mostOperations
         }
-        return Array(fitting).last ?? candidates[0]
+        return fitting.last ?? candidates[0]
     }
 
     private static func mlp(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
         var network = data
-        (network.backbone, network.arraySizes, network.attentionResolutions) = (.mlp, [], [])
+        (network.arraySizes, network.attentionResolutions) = ([], [])
         (network.channelMultipliers, network.channelMultiplierEmbedding) = ([1], 1)
         (network.channels, network.blocks) = ([32, 48][size % 2] << (size / 2), 2 + size / 6)
+        return network
+    }
+
+    /// It chooses its own patches. Each size adds an attention head.
+    private static func transformer(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        var network = data
+        (network.channelMultipliers, network.channelMultiplierEmbedding, network.attentionResolutions) = ([1], 1, [])
+        (network.channels, network.blocks) = (32 * (1 + size), 3 + size)
+        return network
+    }
+
+    /// Levels follow as long as both sides can be halved, down to 4. The coarsest has the 64 channels of one of ADM's attention heads.
+    private static func uNet(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        let sides = data.arraySizes.isEmpty ? [data.resolution] : Array(data.arraySizes.suffix(2))
+        let halvings = (1...6).count { level in sides.allSatisfy { $0.isMultiple(of: 1 << level) && $0 >> level >= 4 } }
+        var network = data
+        (network.channelMultipliers, network.attentionResolutions) = ((0..<halvings).map { min(2, 1 + $0) } + [4], [])
+        (network.channels, network.blocks) = (16 << (size / 2), 1 + size % 2)
         return network
     }
 
@@ -131,7 +157,7 @@ package enum Rules {
         // Depth comes first: a single call must decide in its layers what the teacher decides in its steps.
         let widths = size < 3 ? [[1, 2, 3], [2, 3, 4], [2, 3, 4]][size] : [[4, 6, 8], [3, 4, 6]][size % 2]
         var network = data
-        (network.backbone, network.attentionResolutions) = (.grid, [])
+        network.attentionResolutions = []
         network.arraySizes = data.resolution == 1 ? shape.sizes : []
         network.patch = data.resolution == 1 ? patch : Array(patch.prefix(2))
         (network.channels, network.blocks) = (16 << max(0, (size - 3) / 2), size < 2 ? 1 : 2)
@@ -163,32 +189,71 @@ package enum Rules {
             all: network.backbone.family.hasBFloat16 && weightCount >= 5_000_000 ? .bfloat16 : .float32)
     }
 
+    // MARK: - Ranks
+
+    /// The share of the cores that a launch must keep busy.
+    private static let leastBusyShare = 0.9
+
+    /// The ways to divide cores into ranks and their threads, down to a single rank. The first has the most ranks: they are faster than
+    /// threads, but each needs its own memory. `threads` is nil unless the user has set them.
+    package static func launches(cores: Int, threads: Int?) -> [(ranks: Int, threads: Int)] {
+        if let threads { return (1...max(1, cores / threads)).reversed().map { ($0, threads) } }
+        return (1...cores).reversed().map { (ranks: $0, threads: cores / $0) }.filter {
+            $0.ranks == cores / $0.threads && Double($0.ranks * $0.threads) >= leastBusyShare * Double(cores)
+        }
+    }
+
+    /// False if, in some stage, too many ranks would wait for those that have a microbatch more.
+    package static func keepsRanksBusy(_ run: RunConfiguration) -> Bool {
+        let (ranks, plan) = (run.launch.ranks, StagePlan(run))
+        let stages: [RunStage: Int] = [
+            .teacher: run.teacher.microbatches, .classifier: run.classifier.microbatches,
+            .distil: run.distil.microbatches,
+        ]
+        return stages.filter { plan.contains($0.key) }.values.allSatisfy {
+            $0 >= ranks && Double($0) >= leastBusyShare * Double(multiple(of: ranks, atLeast: $0))
+        }
+    }
+
+    private static func multiple(of factor: Int, atLeast least: Int) -> Int { (least + factor - 1) / factor * factor }
+
     // MARK: - Training
 
-    /// Batches, and the parts in which ranks share them. There are at least four parts, so that a run can take more ranks.
+    /// Batches, and the parts in which ranks share them. All ranks get equally many. There are at least four parts, so that a run can take
+    /// more ranks. If the batch of a stage or the number of its parts `isGiven`, the other is made to fit.
     ///
     /// A batch grows with the root of the examples that the time allows. A given teacher may be far larger than the rules would make it,
     /// or as cheap as a network for rows, so that a small batch would take less time than the optimiser.
-    package static func setBatches(_ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget) {
+    package static func setBatches(
+        _ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget,
+        isGiven: (_ key: String) -> Bool = { _ in false }
+    ) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
-        let microbatches = powerOfTwo(atLeast: Double(max(4, run.launch.ranks)))
+        let parts = multiple(of: run.launch.ranks, atLeast: 4)
         let work = operations(of: Denoiser(run.network))
         let isRow = shape.gridSizes.isEmpty || run.teacher.isONNX && work < 5e6
         let (usual, leastPart) = run.network.backbone == .rings ? (16.0, 4) : isRow ? (512.0, 32) : (32.0, 4)
         let cost = max(budget.scale.squareRoot(), work / usualOperations(run.network, isRow: isRow))
-        let batch = max(powerOfTwo(atLeast: 0.7 * usual * (budget.scale / cost).squareRoot()), leastPart * microbatches)
-        (run.teacher.batch, run.teacher.microbatches) = (batch, microbatches)
-        (run.distil.batch, run.distil.microbatches) = (batch, microbatches)
-        if run.kind.hasClassifier {
-            (run.classifier.batch, run.classifier.microbatches) = (max(64, 4 * microbatches), microbatches)
+        let wanted = powerOfTwo(atLeast: 0.7 * usual * (budget.scale / cost).squareRoot())
+        func set(_ stage: RunStage, _ batch: inout Int, _ microbatches: inout Int, wanted: Int, leastPart: Int) {
+            let keepsBatch = isGiven("\(stage.rawValue).batch")
+            if !isGiven("\(stage.rawValue).microbatches") {
+                microbatches = keepsBatch ? (min(parts, batch)...batch).first(where: batch.isMultiple) ?? batch : parts
+            }
+            if !keepsBatch { batch = microbatches * max(leastPart, (wanted + microbatches / 2) / microbatches) }
         }
-        run.evaluate.batch = max(batch / microbatches, min(500, max(8, (1 << 15) / shape.count)))
+        set(.teacher, &run.teacher.batch, &run.teacher.microbatches, wanted: wanted, leastPart: leastPart)
+        set(.distil, &run.distil.batch, &run.distil.microbatches, wanted: wanted, leastPart: leastPart)
+        if run.kind.hasClassifier {
+            set(.classifier, &run.classifier.batch, &run.classifier.microbatches, wanted: 64, leastPart: 4)
+        }
+        run.evaluate.batch = max(leastPart, wanted / parts, min(500, max(8, (1 << 15) / shape.count)))
     }
 
     /// Latents do not exist before the run, and the bounds of their pictures say nothing about them.
     package static func setStudentRange(_ run: inout RunConfiguration, examples: [[Float]]) {
         guard run.network.backbone == .onnx, run.data.autoencoder.isEmpty,
-            let bounds = ValueLevels(examples.joined().map(Double.init)).bounds
+            let bounds = ValueLevels(examples).bounds
         else { return }
         run.network.studentRange = bounds.map { rounded(Double($0), digits: 9) }
     }
@@ -284,7 +349,8 @@ package enum Rules {
     package static func setShowerLosses(_ run: inout RunConfiguration) {
         (run.teacher.logSigmaMean, run.teacher.logSigmaDeviation) = (-0.6, 1)
         (run.distil.minIndex, run.distil.maxIndex) = (210, 475)
-        run.distil.studentSigmas[0] = 2.5
+        run.distil.studentSigmas = studentSigmas(
+            from: 2.5, calls: run.distil.studentSigmas.count, deviation: run.network.drawnDeviation)
         (run.distil.ganWeight, run.distil.criticGanWeight) = (0, 1)
         (run.distil.observableShare, run.distil.coverageShare) = (18, 0)
         run.distil.matchedFraction = 0.25
@@ -295,10 +361,18 @@ package enum Rules {
 
     /// At the rates of a short run, the discriminator of layers wins after 4,000 updates, and the student swings until they decay.
     package static func lowerRatesOfLongShowerRun(_ run: inout RunConfiguration) {
-        let factor = min(1, pow(6000 / Double(run.distil.studentUpdates), 0.55))
+        let factor = showerRateFactor(updates: run.distil.studentUpdates)
         run.distil.studentLearningRate = rounded(factor * run.distil.studentLearningRate)
         run.distil.criticLearningRate = rounded(factor * run.distil.criticLearningRate)
     }
+
+    /// The `distil.learningRateFactor` of a run whose rates were chosen for `planned` updates of the student, and that now gets `updates`.
+    package static func learningRateFactor(of run: RunConfiguration, planned: Int, updates: Int) -> Double {
+        run.network.backbone == .rings
+            ? rounded(showerRateFactor(updates: updates) / showerRateFactor(updates: planned)) : 1
+    }
+
+    private static func showerRateFactor(updates: Int) -> Double { min(1, pow(6000 / Double(updates), 0.55)) }
 
     // MARK: - Time
 

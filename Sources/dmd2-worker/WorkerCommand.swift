@@ -133,7 +133,7 @@ struct WorkerCommand: ParsableCommand {
             try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
             try configuration.checkMemory(
                 ranksHere: ranksHere ?? communicator.size,
-                dataBytes: configuration.loadedDataBytes(of: try configuration.kind.open()))
+                dataBytes: configuration.dataBytes(of: try configuration.kind.open()))
             try configuration.checkConvention(fresh: fresh).forEach(Self.say)
             let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh)
             lengths.notices.forEach(Self.say)

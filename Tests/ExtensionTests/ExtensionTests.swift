@@ -145,7 +145,7 @@ struct ExtensionTests {
         // linear layers of a transformer's block 12 squares of its channels at 16 patches.
         let blockSize = network == "plain" ? 9 * 64 : 12 * 16
         #expect(StepWork(configuration).operationsPerCycle > 8 * 2 * 2 * Double(16 * 16 * blockSize))
-        #expect(try configuration.checkMemory(ranksHere: 1, dataBytes: 0) > 96 << 20)
+        #expect(try configuration.checkMemory(ranksHere: 1, dataBytes: DataBytes()) > 96 << 20)
     }
 
     @Test("The training step of a new network can be timed")

@@ -192,6 +192,33 @@ struct RulesTests {
         #expect((run.distil.studentLearningRate, run.distil.criticLearningRate) == (student, critic))
     }
 
+    @Test(
+        "Showers that are trained longer get the rates of a run that was as long from its start",
+        arguments: [3000, 9000])
+    func extendedShowerRun(planned: Int) {
+        var run = RunConfiguration(name: "")
+        #expect(Rules.learningRateFactor(of: run, planned: planned, updates: 40_000) == 1)
+        run.network.backbone = .rings
+        let rates = [planned, 40_000].map { updates in
+            var run = run
+            run.distil.studentUpdates = updates
+            Rules.lowerRatesOfLongShowerRun(&run)
+            return run.distil.criticLearningRate
+        }
+        // All three numbers have two digits.
+        #expect(
+            abs(Rules.learningRateFactor(of: run, planned: planned, updates: 40_000) * rates[0] / rates[1] - 1) < 0.05)
+    }
+
+    @Test("The levels of a student of showers descend from 2.5", arguments: [0.5, 7, 40], [1, 2, 8])
+    func showerLevels(leading: Double, calls: Int) {
+        var run = RunConfiguration(name: "")
+        Rules.setNoiseLevels(&run, Spectrum(deviation: 0.5, leadingDeviation: leading), calls: calls)
+        Rules.setShowerLosses(&run)
+        let sigmas = run.distil.studentSigmas
+        #expect(sigmas.count == calls && sigmas[0] == 2.5 && sigmas == Set(sigmas).sorted(by: >))
+    }
+
     @Test("A long run gives its classifier no more steps than it can use")
     func classifierSteps() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())

@@ -99,7 +99,7 @@ struct ConfigurationFaultTests {
             ("coordinator: {address: a b}", "coordinator.address: \"a b\" is not a host name"),
             ("coordinator: {httpEndpoint: here}", "coordinator.httpEndpoint: here is not of the form 127.0.0.1:PORT"),
             ("coordinator: {httpEndpoint: '1.2.3.4:0'}", "coordinator.httpEndpoint: \"1.2.3.4:0\" is not of the form"),
-            ("teacher: {microbatches: 3, batch: 63}", "teacher.microbatches: 3 is not a power of two"),
+            ("teacher: {microbatches: 6, batch: 64}", "teacher.batch: 64 is not divisible"),
             ("teacher: {learningRate: 0}", "teacher.learningRate: 0.0 is not greater than 0"),
             ("teacher: {decayFraction: 1.5}", "teacher.decayFraction: 1.5 is outside 0.0 to 1.0"),
             ("checkpoints: {keepLast: 1}", "checkpoints.keepLast: 1 is less than 2"),
@@ -350,7 +350,7 @@ struct ConfigurationFaultTests {
 
     @Test("A faulty value causes no second fault elsewhere")
     func noCascade() {
-        #expect(faults("distil: {microbatches: 3}").count == 1)
+        #expect(faults("distil: {microbatches: 0, batch: 7}").count == 1)
     }
 
     @Test("Text that is not YAML is one fault with its line")

@@ -40,7 +40,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// The global batch size, in images.
     package var batch = 64
 
-    /// Microbatches of a batch: a power of two, at least the number of ranks. Results depend on the microbatches, but
+    /// Microbatches of a batch: at least the number of ranks. Results depend on the microbatches, but
     /// not on the ranks.
     package var microbatches = 4
 
@@ -124,6 +124,8 @@ package struct DistillationConfiguration: Sendable, Equatable {
     // AdamW; the critic's rate is also that of its head.
     package var studentLearningRate = 4e-4
     package var criticLearningRate = 8e-4
+    /// Multiplies both. Unlike them, it may change when a run continues.
+    package var learningRateFactor = 1.0
     package var beta1 = 0.0
     package var beta2 = 0.999
     package var weightDecay = 0.01

@@ -154,7 +154,7 @@ extension ArrayTransform {
         unchanged sample: [Row], sizes: [Int], fields: Fields, ranges: [ClosedRange<Double>], arrays: [ConditionArray]
     ) {
         (self.sizes, conditionWidths, self.fields) = (sizes, fields.conditions.map(\.width), fields)
-        (scaling, values) = (.unchanged(ValueLevels(sample.flatMap(\.values))), Spread(width: sizes.reduce(1, *)))
+        (scaling, values) = (.unchanged(ValueLevels(sample.map(\.values))), Spread(width: sizes.reduce(1, *)))
         (cellPlaces, threshold, negligible, energyDependence) = (nil, nil, nil, nil)
         let channels = ranges.joinedInChannels(ofArrays: arrays.map(\.sizes))
         conditionColumns = zip(arrays, arrays.map(\.width).consecutiveRanges).flatMap { array, places in

@@ -1,6 +1,6 @@
 import DMDDiffusion
 package import DMDFiles
-import Foundation
+package import Foundation
 
 /// Turns the numbers of a data set into those that a network learns well, and back.
 ///
@@ -207,13 +207,15 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     }
 
     /// The transform as JSON, always the same text.
-    package var json: String {
+    package var json: String { String(decoding: jsonData, as: UTF8.self) }
+
+    package var jsonData: Data {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         guard let data = try? encoder.encode(self) else {
             preconditionFailure("ArrayTransform: a number is not finite")
         }
-        return String(decoding: data, as: UTF8.self)
+        return data
     }
 
     /// An example's numbers in the order of the detector's cells: layer, angle, radius.

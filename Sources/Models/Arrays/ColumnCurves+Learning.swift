@@ -1,3 +1,4 @@
+import DMDFiles
 import Foundation
 
 extension ColumnCurves {
@@ -10,7 +11,11 @@ extension ColumnCurves {
         _ kind: ArrayTransform.Kind, isRow: Bool, sample: [[Double]], count: Int,
         all: (_ visit: ([Double]) -> Void) throws -> Void
     ) rethrows {
-        func sorted(_ column: Int) -> [Double] { sample.map { $0[column] }.sorted() }
+        func sorted(_ column: Int) -> [Double] {
+            // Millions of columns take long enough to look like a rank that hangs.
+            FileProgress.note()
+            return sample.map { $0[column] }.sorted()
+        }
         var surveys = sample[0].indices.map { column in
             let sorted = sorted(column)
             var scale = ColumnScale(sorted: sorted)
@@ -27,6 +32,8 @@ extension ColumnCurves {
         // The numbers of a map are one quantity, whose resolution is that of its usual places.
         let usualSpread = isRow ? 0 : surveys.map(\.scale.spread).sorted()[surveys.count / 2]
         var (columns, segments) = ([Column](), [Segment]())
+        columns.reserveCapacity(surveys.count)
+        segments.reserveCapacity(surveys.count)
         for (index, survey) in surveys.enumerated() {
             let values = survey.ranks.isEmpty ? sorted(index) : []
             let floor = survey.ranks.isEmpty ? survey.floor(kind, sample: values) : 0

@@ -17,9 +17,13 @@ package struct ValueLevels: Sendable, Equatable, Codable {
     }
     private static let beyond: Float = 3e38
 
-    package init(_ all: [Double]) {
+    /// `examples` have equal lengths.
+    package init(_ examples: [[some BinaryFloatingPoint]]) {
+        let (width, count) = (examples[0].count, examples.count * examples[0].count)
         let limit = Double(Float.greatestFiniteMagnitude) / 2
-        let values = stride(from: 0, to: all.count, by: (all.count >> 19) | 1).map { min(limit, max(-limit, all[$0])) }
+        let values = stride(from: 0, to: count, by: (count >> 19) | 1).map {
+            min(limit, max(-limit, Double(examples[$0 / width][$0 % width])))
+        }
         let (levels, mean) = (Set(values).sorted(), values.reduce(0, +) / Double(values.count))
         let (gaps, span) = (zip(levels.dropFirst(), levels).map(-).sorted(), levels[levels.count - 1] - levels[0])
         let gap = gaps.isEmpty ? 1 : span / (span / gaps[gaps.count / 2]).rounded()

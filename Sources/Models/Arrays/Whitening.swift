@@ -1,3 +1,4 @@
+import DMDFiles
 import DMDTensors
 import Foundation
 
@@ -33,7 +34,7 @@ package struct Whitening: Sendable, Equatable, Codable {
     /// A `strength` of 1 makes all patterns equally strong.
     init(_ examples: [[Float]], sizes: [Int], scales: [Float], means: [Float], strength: Double) {
         let sizes = sizes.filter { $0 > 1 }.flatMap(Self.blocks)
-        let scaled = examples.map { zip($0, scales).map(*) }
+        let scaled = examples.lazy.map { zip($0, scales).map(*) }
         let some = scaled.prefix(max(50, Self.mostNumbers / scales.count))
         let bases = sizes.indices.map { axis in
             sizes[axis] > Self.longestAxis ? [] : Self.principalAxes(Self.moments(some, sizes, axis), sizes[axis])
@@ -41,6 +42,7 @@ package struct Whitening: Sendable, Equatable, Codable {
         (self.sizes, self.bases, self.scales) = (sizes, bases.map(Packed.init), Packed(scales))
         var variances = [Double](repeating: 0, count: scales.count)
         for example in scaled {
+            FileProgress.note()
             for (place, value) in Self.turned(example, sizes, bases, back: false).enumerated() {
                 variances[place] += Double(value * value) / Double(examples.count)
             }
@@ -133,11 +135,12 @@ package struct Whitening: Sendable, Equatable, Codable {
     }
 
     /// The sums of the products of any two places along an axis, `[size, size]`.
-    private static func moments(_ examples: ArraySlice<[Float]>, _ sizes: [Int], _ axis: Int) -> [Double] {
+    private static func moments(_ examples: some Sequence<[Float]>, _ sizes: [Int], _ axis: Int) -> [Double] {
         let (size, stride) = (sizes[axis], sizes[(axis + 1)...].reduce(1, *))
         var (sums, line) = ([Double](repeating: 0, count: size * size), [Double](repeating: 0, count: size))
         sums.withUnsafeMutableBufferPointer { sums in
             for example in examples {
+                FileProgress.note()
                 for number in 0..<example.count / size {
                     let first = number / stride * stride * size + number % stride
                     for place in 0..<size { line[place] = Double(example[first + place * stride]) }

@@ -64,7 +64,7 @@ package struct CycleBenchmark {
     ///   - cycles: the cycles to time.
     ///   - warmup: the cycles before them, which make primitives and fill the memory pool.
     ///   - communicator: the ranks that share each batch; by default this process alone.
-    ///   - microbatches: the parts of a batch, each computed alone: a power of two that divides the batch, at least one a rank.
+    ///   - microbatches: the parts of a batch, each computed alone: a number that divides the batch, at least one a rank.
     ///     By default those of the configuration.
     package init(
         _ configuration: RunConfiguration, cycles: Int, warmup: Int = 1,

@@ -7,8 +7,7 @@ package import DMDTraining
 
 /// What the data of a run mean for its memory and its time.
 package struct DataForecast: Sendable {
-    /// The bytes that each rank keeps in memory.
-    package var bytes = 0
+    package var bytes = DataBytes()
     /// The examples that the networks can learn.
     package var count = 0
     /// The examples that each generator draws in the evaluation, and those for the report.
@@ -27,7 +26,7 @@ package struct DataForecast: Sendable {
     package init(_ configuration: RunConfiguration, preparation: Preparation? = nil) throws {
         let kind = configuration.kind
         let examples = try kind.open()
-        bytes = configuration.loadedDataBytes(of: examples)
+        bytes = configuration.dataBytes(of: examples)
         count = examples.count
         evaluated = kind.evaluatedCount(of: examples)
         comparisonSeconds = try kind.comparisonSeconds(count: evaluated)

@@ -30,7 +30,7 @@ package struct DeviceForecast: Encodable, Sendable {
     /// Compiles all programs of the training, which takes minutes for large networks. Nil if the run uses our own kernels.
     ///
     /// `dataBytes` is the size of the data set in memory. Throws a `DeviceError` if the plugin is missing.
-    package init?(_ configuration: RunConfiguration, dataBytes: Int) throws {
+    package init?(_ configuration: RunConfiguration, dataBytes: DataBytes) throws {
         guard let device = try configuration.launch.deviceChoice.openDry() else { return nil }
         rank_mebibytes = configuration.rankBytes(dataBytes: dataBytes) >> 20
         self.device = device.name
@@ -75,9 +75,7 @@ extension RunConfiguration {
         var configuration = self
         func keepShare(_ batch: inout Int, _ microbatches: inout Int) {
             let (size, own) = (batch / microbatches, (microbatches + launch.ranks - 1) / launch.ranks)
-            // A stage has a power of two of microbatches, but a rank of three has not.
-            while microbatches / 2 >= own { microbatches /= 2 }
-            batch = size * microbatches
+            (batch, microbatches) = (size * own, own)
         }
         keepShare(&configuration.distil.batch, &configuration.distil.microbatches)
         keepShare(&configuration.teacher.batch, &configuration.teacher.microbatches)

@@ -116,7 +116,7 @@ package struct LaunchForecast: Encodable, Sendable {
                 part("", "activations, packed weights", memory.stepBytes),
                 part("", "other stages", memory.otherStageBytes), part("", "data", memory.dataBytes),
                 part("", "program", MemoryForecast.programBytes),
-            ]
+            ] + (memory.preparationBytes > 0 ? [part("", "more to prepare the data", memory.preparationBytes)] : [])
         (batch, microbatches, shards) = (settings.batch, settings.microbatches, settings.microbatches)
         threads = measured.threads
         reduction = configuration.launch.reduction.rawValue

@@ -1,6 +1,5 @@
 import DMDCommunication
 package import DMDCoordination
-package import DMDDatasets
 import DMDDiffusion
 import DMDModels
 import DMDRuns
@@ -43,22 +42,28 @@ package struct MemoryForecast: Sendable {
     package let stepBytes: Int
     /// The bytes that the teacher's own training and the evaluation add, because they compute in other shapes.
     package let otherStageBytes: Int
-    /// The images in memory, and the teacher's pairs.
+    /// The images in memory, the transform of arrays, and the teacher's pairs.
     package let dataBytes: Int
+    private let preparingBytes: Int
 
     /// Bytes of a network's use.
     package func bytes(_ network: String, _ use: Use) -> Int { bytes[network]?[use] ?? 0 }
 
     /// Bytes of one rank.
-    package var total: Int {
-        Self.programBytes + deviceBytes + dataBytes + stepBytes + otherStageBytes
+    package var total: Int { Self.programBytes + deviceBytes + trainingBytes + preparationBytes }
+
+    /// How much more the preparation of the data takes than the training after it.
+    package var preparationBytes: Int { max(0, preparingBytes - trainingBytes) }
+
+    private var trainingBytes: Int {
+        dataBytes + stepBytes + otherStageBytes
             + bytes.values.reduce(0) { $0 + $1.values.reduce(0, +) }
     }
 
     /// The memory of a rank in a launch of `ranks`. No other rank needs more. `dataBytes` is the size of the data set in
     /// memory. `work` is that of the configuration. By default, all ranks are on one machine.
     package init(
-        _ configuration: RunConfiguration, _ work: StepWork, ranks: Int, ranksPerNode: Int = .max, dataBytes: Int
+        _ configuration: RunConfiguration, _ work: StepWork, ranks: Int, ranksPerNode: Int = .max, dataBytes: DataBytes
     ) {
         let settings = configuration.distil
         // If the run also saves on the disks of the machines, a rank needs a second copy of its share, and one of
@@ -92,7 +97,8 @@ package struct MemoryForecast: Sendable {
             ? 0 : Self.xlaBytes(weightTensors: denoiser.layout.entries.count, isOnHost: device.isOnHost)
         // Every rank holds all pairs, in float32.
         let pairs = settings.regressionWeight > 0 ? settings.pairs * settings.studentSigmas.count : 0
-        self.dataBytes = dataBytes + 4 * pairs * denoiser.shape(1).count
+        preparingBytes = dataBytes.preparing
+        self.dataBytes = dataBytes.kept + 4 * pairs * denoiser.shape(1).count
     }
 }
 
@@ -119,14 +125,8 @@ package struct MemoryShortage: ErrorWithExitStatus, Sendable, Equatable, CustomS
 }
 
 extension RunConfiguration {
-    /// The bytes that a rank keeps in memory of `examples`, which the run's kind of data has opened. Prepared data stay
-    /// in their files.
-    package func loadedDataBytes(of examples: any ExampleSource) -> Int {
-        kind.isPrepared ? 0 : examples.memoryByteCount
-    }
-
     /// The bytes that a rank of this configuration's launch will need on this processor.
-    package func rankBytes(ranksPerNode: Int = .max, dataBytes: Int) -> Int {
+    package func rankBytes(ranksPerNode: Int = .max, dataBytes: DataBytes) -> Int {
         let configuration = onThisProcessor
         return MemoryForecast(
             configuration, StepWork(configuration), ranks: launch.ranks, ranksPerNode: ranksPerNode,
@@ -137,7 +137,7 @@ extension RunConfiguration {
     /// The launches that this configuration may have. On one machine, that is only the one of `launch.ranks`.
     ///
     /// Throws: if none fits. With hosts, only `launch.memoryGiB` can tell that before the start.
-    package func launchSizes(dataBytes: Int) throws(MemoryShortage) -> [LaunchSize] {
+    package func launchSizes(dataBytes: DataBytes) throws(MemoryShortage) -> [LaunchSize] {
         guard launch.findsHosts() else {
             return [
                 LaunchSize(
@@ -146,9 +146,10 @@ extension RunConfiguration {
         }
         let configuration = onThisProcessor
         let work = StepWork(configuration)
-        // Both are powers of two, so what is even for the smaller is even for the larger.
-        let microbatches = max(distil.microbatches, teacher.isGiven ? 1 : teacher.microbatches)
-        let sizes = LaunchSize.evenCounts(in: launch.minRanks...launch.ranks, microbatches: microbatches).map {
+        let counts = [distil.microbatches, teacher.isGiven ? 1 : teacher.microbatches].flatMap {
+            LaunchSize.evenCounts(in: launch.minRanks...launch.ranks, microbatches: $0)
+        }
+        let sizes = Set(counts).sorted().map {
             LaunchSize(
                 ranks: $0,
                 rankBytes: MemoryForecast(configuration, work, ranks: $0, ranksPerNode: 1, dataBytes: dataBytes).total)
@@ -165,7 +166,7 @@ extension RunConfiguration {
     /// ranks together need more than this machine has. `dataBytes` is the size of the data set in memory. Networks in
     /// bfloat16 count as float32 if this processor has no instructions for it.
     @discardableResult
-    package func checkMemory(ranksHere ranks: Int, dataBytes: Int) throws(MemoryShortage) -> Int {
+    package func checkMemory(ranksHere ranks: Int, dataBytes: DataBytes) throws(MemoryShortage) -> Int {
         let rankBytes = rankBytes(ranksPerNode: max(ranks, 1), dataBytes: dataBytes)
         if let machineBytes = launch.memoryBytes,
             let shortage = MemoryShortage(ranks: ranks, rankBytes: rankBytes, machineBytes: machineBytes)

@@ -69,11 +69,9 @@ struct RunTimes {
         for count in ranks where count > connection.ranksPerNode {
             // More than four microbatches on a rank take long to simulate, and hide little more.
             var smaller = configuration
-            while smaller.distil.microbatches > 4 * count {
-                (smaller.distil.microbatches, smaller.distil.batch) = (
-                    smaller.distil.microbatches / 2, smaller.distil.batch / 2
-                )
-            }
+            while smaller.distil.microbatches > 4 * count { smaller.distil.microbatches /= 2 }
+            smaller.distil.batch =
+                configuration.distil.batch / configuration.distil.microbatches * smaller.distil.microbatches
             let simulation = ScaleBenchmark(smaller, connection, work, rates, cycles: 1)
             secondsBetweenPasses[count] = try? simulation.secondsBetweenPasses(ranks: count)
         }

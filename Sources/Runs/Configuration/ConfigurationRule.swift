@@ -38,10 +38,6 @@ extension ConfigurationRule where Value == Double {
 }
 
 extension ConfigurationRule where Value == Int {
-    package static var powerOfTwo: Self {
-        Self("a power of two") { $0 > 0 && $0 & ($0 - 1) == 0 ? nil : "\($0) is not a power of two" }
-    }
-
     package static func multiple(of divisor: Int) -> Self {
         Self("a multiple of \(divisor)") {
             $0 > 0 && $0.isMultiple(of: divisor) ? nil : "\($0) is not a multiple of \(divisor)"

@@ -187,7 +187,7 @@ extension RunConfiguration {
             "teacher.steps", \.teacher.steps, .atLeast(1), "training steps", binding: .never),
         ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "global batch size, in images"),
         ConfigurationKey(
-            "teacher.microbatches", \.teacher.microbatches, .powerOfTwo,
+            "teacher.microbatches", \.teacher.microbatches, .atLeast(1),
             "microbatches per batch, shared among the ranks",
             formerly: "teacher.shards"),
         ConfigurationKey(
@@ -238,7 +238,7 @@ extension RunConfiguration {
             "classifier.steps", \.classifier.steps, .atLeast(1), "training steps", binding: .never),
         ConfigurationKey("classifier.batch", \.classifier.batch, .atLeast(1), "global batch size, in images"),
         ConfigurationKey(
-            "classifier.microbatches", \.classifier.microbatches, .powerOfTwo,
+            "classifier.microbatches", \.classifier.microbatches, .atLeast(1),
             "microbatches per batch, shared among the ranks",
             formerly: "classifier.shards"),
         ConfigurationKey("classifier.learningRate", \.classifier.learningRate, .positive, "AdamW learning rate"),
@@ -287,7 +287,7 @@ extension RunConfiguration {
         ConfigurationKey(
             "distil.batch", \.distil.batch, .atLeast(1), "global batch size, in images", binding: .stage(.imitate)),
         ConfigurationKey(
-            "distil.microbatches", \.distil.microbatches, .powerOfTwo,
+            "distil.microbatches", \.distil.microbatches, .atLeast(1),
             "microbatches per batch, shared among the ranks", binding: .stage(.imitate),
             formerly: "distil.shards"),
         ConfigurationKey(
@@ -350,6 +350,10 @@ extension RunConfiguration {
             "distil.criticLearningRate", \.distil.criticLearningRate, .positive,
             "learning rate of critic and discriminator; auto = 8e-4 for one sampling step, 4e-4 for several",
             following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
+        ConfigurationKey(
+            "distil.learningRateFactor", \.distil.learningRateFactor, .positive,
+            "factor for both learning rates that may change when a run continues; minutes added to a run of showers lower it",
+            binding: .never, before: 1),
         ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),
         ConfigurationKey("distil.weightDecay", \.distil.weightDecay, .notNegative, "AdamW weight decay"),

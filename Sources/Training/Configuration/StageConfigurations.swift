@@ -27,7 +27,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// Images per update, over all ranks.
     package var batch = 64
 
-    /// Logical microbatches of a batch: a power of two, at least the number of ranks.
+    /// Logical microbatches of a batch: at least the number of ranks.
     package var microbatches = 4
 
     /// What updates the matrices.
@@ -101,7 +101,7 @@ package struct ClassifierConfiguration: Sendable, Equatable {
     /// Images per update, over all ranks.
     package var batch = 64
 
-    /// Logical microbatches of a batch: a power of two, at least the number of ranks.
+    /// Logical microbatches of a batch: at least the number of ranks.
     package var microbatches = 4
 
     /// AdamW learning rate.

@@ -35,7 +35,7 @@ extension DistillationConfiguration {
 
     private func learningRateSchedule(peak: Double, decayFraction: Double) -> LearningRateSchedule {
         LearningRateSchedule(
-            peak: Float(peak), warmupUpdates: warmupUpdates, totalUpdates: studentUpdates,
+            peak: Float(peak * learningRateFactor), warmupUpdates: warmupUpdates, totalUpdates: studentUpdates,
             decayFraction: Float(decayFraction))
     }
 }

@@ -28,7 +28,8 @@ final class BestStudent {
     init(of stage: DistillationStage, _ observables: RealObservables, heldOut: TrainingImages, ranks: SharedWork) throws
     {
         let settings = ranks.configuration
-        let count = max(2 * Self.groups, settings.evaluate.inLoopImages)
+        let most = settings.mostSampledExamples(width: heldOut.source.elementCount + settings.network.numberCount)
+        let count = max(2 * Self.groups, min(most, settings.evaluate.inLoopImages))
         let (examples, known) = try heldOut.batch(first: 0, count: min(count, heldOut.count))
         real = observables.withDecorrelated(observables.rows(of: examples, known))
         // Against themselves, the N rows have 2 d (N - 1) / N - d, where d is that term.

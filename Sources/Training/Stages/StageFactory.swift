@@ -90,7 +90,9 @@ package struct StageFactory {
 
     private func realObservables(_ images: TrainingImages) throws -> RealObservables {
         let (network, size) = (configuration.network, images.source.elementCount)
-        let count = min(Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size))
+        let count = min(
+            Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size),
+            configuration.mostSampledExamples(width: size + network.numberCount))
         let (examples, condition) = try images.sample(mostValues: count * size).batch
         let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(

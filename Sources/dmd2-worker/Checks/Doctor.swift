@@ -38,7 +38,8 @@ package struct Doctor {
         report(NoiseLevelCheck.finding(denoiser.schedule, configuration.distil))
         let weights = examineTeacher(data?.sample, report)
         report(matchingGradient(weights))
-        report(memory(dataBytes: data?.memoryByteCount ?? 0))
+        let ofArrays = try? (configuration.kind as? ArrayKind).map { try configuration.dataBytes(of: $0.open()) }
+        report(memory(dataBytes: ofArrays ?? DataBytes(kept: data?.memoryByteCount ?? 0)))
         report(disk)
         if let nodeDisk { report(nodeDisk) }
     }
@@ -147,7 +148,7 @@ package struct Doctor {
             seed: seed, whose: stored.map { "teacher of " + describe($0) } ?? "fresh network")
     }
 
-    private func memory(dataBytes: Int) -> Finding {
+    private func memory(dataBytes: DataBytes) -> Finding {
         let launch = configuration.launch
         let ranks = launch.ranksToCheckHere
         let needed = ranks * configuration.rankBytes(dataBytes: dataBytes)

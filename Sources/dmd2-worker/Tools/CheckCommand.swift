@@ -28,7 +28,7 @@ struct CheckCommand: ParsableCommand {
         try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
         let kind = configuration.kind
         let examples = try kind.open()
-        let sizes = try configuration.launchSizes(dataBytes: configuration.loadedDataBytes(of: examples))
+        let sizes = try configuration.launchSizes(dataBytes: configuration.dataBytes(of: examples))
         // A run does not read its pictures again if it has encoded them.
         let latents = RunFolderLayout(configuration.run.folder).latents
         if !FileManager.default.fileExists(atPath: latents) { try kind.tryExamples(examples) }

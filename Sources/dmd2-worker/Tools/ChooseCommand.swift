@@ -31,7 +31,11 @@ struct ChooseCommand: ParsableCommand {
         let minutes: Double
         let studentUpdates: Int
         let secondsPerStudentUpdate: Double
+        /// The keys that the user has set. Versions up to 0e29875 did not write them.
+        let givenKeys: [String]?
     }
+
+    private var givenKeys: Set<String> { Recipe.keys(of: overrides.assignments) }
 
     func run() throws { try WorkerAnswer.print(choose) }
 
@@ -60,7 +64,7 @@ struct ChooseCommand: ParsableCommand {
         guard store else { return ChosenRun(configuration: recipe.yaml, notes: []) }
         let record = Record(
             minutes: minutes, studentUpdates: recipe.run.distil.studentUpdates,
-            secondsPerStudentUpdate: recipe.pace.distil)
+            secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted())
         try DurableFolder.create(layout.path)
         try AtomicFile.write(recipe.yaml, to: layout.choices)
         try AtomicFile.write([UInt8](JSONEncoder().encode(record)), to: layout.budget)
@@ -77,11 +81,11 @@ struct ChooseCommand: ParsableCommand {
                 .runFolderUnusable,
                 "the run in \(layout.path) began without --minutes: continue it with dmd2 run \(layout.path), \(cure)")
         }
-        let recorded = try RunConfiguration.loadRecorded(inRunFolder: layout.path).distil
-        if let calls = budget.calls, calls != recorded.studentSigmas.count {
+        let recorded = try RunConfiguration.loadRecorded(inRunFolder: layout.path)
+        if let calls = budget.calls, calls != recorded.distil.studentSigmas.count {
             throw CommandFailure(
                 .runFolderUnusable,
-                "the student in \(layout.path) has \(counted(recorded.studentSigmas.count, "call")), not \(calls): \(cure)"
+                "the student in \(layout.path) has \(counted(recorded.distil.studentSigmas.count, "call")), not \(calls): \(cure)"
             )
         }
         guard minutes > record.minutes else {
@@ -93,7 +97,13 @@ struct ChooseCommand: ParsableCommand {
         let updates =
             record.studentUpdates
             + Rules.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
-        return ChosenRun(
-            configuration: layout.path, overrides: overrides + ["distil.studentUpdates=\(updates)"], notes: [])
+        var longer = ["distil.studentUpdates=\(updates)"]
+        let hasOwnRates = !givenKeys.union(record.givenKeys ?? []).isDisjoint(with: [
+            "distil.studentLearningRate", "distil.criticLearningRate", "distil.learningRateFactor",
+        ])
+        let changesLength = updates != recorded.distil.studentUpdates && !givenKeys.contains("distil.studentUpdates")
+        let factor = Rules.learningRateFactor(of: recorded, planned: record.studentUpdates, updates: updates)
+        if changesLength, !hasOwnRates, factor < 1 { longer.append("distil.learningRateFactor=\(factor)") }
+        return ChosenRun(configuration: layout.path, overrides: overrides + longer, notes: [])
     }
 }

@@ -69,8 +69,8 @@ struct PlanCommand: ParsableCommand {
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
         if !wanted.launch.deviceChoice.isOwnKernels {
             StandardError.write("dmd2: compiling the networks, which takes minutes\n")
-            let dataBytes = try? configuration.loadedDataBytes(of: configuration.kind.open())
-            guard let forecast = try DeviceForecast(wanted, dataBytes: dataBytes ?? 0) else { return }
+            let dataBytes = try? configuration.dataBytes(of: configuration.kind.open())
+            guard let forecast = try DeviceForecast(wanted, dataBytes: dataBytes ?? DataBytes()) else { return }
             try format.show(forecast) { text(forecast, of: wanted) }
             let shortage = MemoryShortage(
                 ranks: min(wanted.launch.ranks, ranksPerNode ?? .max), rankBytes: forecast.rank_mebibytes << 20,

@@ -21,10 +21,10 @@ struct DeviceForecastTests {
         (configuration.teacher.batch, configuration.teacher.microbatches) = (8, 4)
         // Without the discriminator's losses there are fewer programs to compile.
         (configuration.distil.ganWeight, configuration.distil.criticGanWeight) = (0, 0)
-        #expect(try DeviceForecast(configuration, dataBytes: 0) == nil)
+        #expect(try DeviceForecast(configuration, dataBytes: DataBytes()) == nil)
 
         configuration.launch.device = InstalledPlugin.cpu.path
-        let forecast = try #require(try DeviceForecast(configuration, dataBytes: 0))
+        let forecast = try #require(try DeviceForecast(configuration, dataBytes: DataBytes()))
         #expect(forecast.device == "cpu")
         #expect(forecast.stages.map(\.name) == ["teacher", "distil"])
         let critic = CriticNetwork(Denoiser(configuration.network), configuration.distil)

@@ -186,7 +186,7 @@ struct LaunchForecastTests {
                     ranksPerNode: 1, linkBytesPerSecond: 1e18, latencySeconds: 0, memoryBytesPerSecond: 0), nodeCores: 1
             )
             return (
-                MemoryForecast(configuration, work, ranks: 1, dataBytes: 0).total,
+                MemoryForecast(configuration, work, ranks: 1, dataBytes: DataBytes()).total,
                 CheckpointForecast(configuration, work).stages.last?.bytes ?? 0,
                 times.distillation(studentUpdates: 1, criticUpdates: 1, ranks: 1).updates * 1e9
             )
@@ -211,7 +211,7 @@ struct LaunchForecastTests {
     @Test("A launch fits if the machine has the memory for its ranks")
     func fits() throws {
         let configuration = RunConfiguration(name: "digits")
-        let needed = MemoryForecast(configuration, StepWork(configuration), ranks: 1, dataBytes: 0).total
+        let needed = MemoryForecast(configuration, StepWork(configuration), ranks: 1, dataBytes: DataBytes()).total
         #expect(try forecast(configuration, ranks: [1], nodeBytes: needed).launches[0].fits)
         #expect(try !forecast(configuration, ranks: [1], nodeBytes: needed - 1).launches[0].fits)
         #expect(try forecast(configuration, ranks: [1]).launches[0].fits)

@@ -22,7 +22,7 @@ struct MemoryForecastTests {
     }()
 
     private func forecast(ranks: Int) -> MemoryForecast {
-        MemoryForecast(Self.configuration, StepWork(Self.configuration), ranks: ranks, dataBytes: 1000)
+        MemoryForecast(Self.configuration, StepWork(Self.configuration), ranks: ranks, dataBytes: DataBytes(kept: 1000))
     }
 
     @Test("The student has weights, two moments and an average, the critic no average, and the teacher only weights")
@@ -73,7 +73,7 @@ struct MemoryForecastTests {
     func device() {
         var configuration = Self.configuration
         configuration.launch.device = "cuda"
-        let counted = MemoryForecast(configuration, StepWork(configuration), ranks: 1, dataBytes: 1000)
+        let counted = MemoryForecast(configuration, StepWork(configuration), ranks: 1, dataBytes: DataBytes(kept: 1000))
         let without = forecast(ranks: 1)
         #expect(without.deviceBytes == 0 && counted.stepBytes == 0)
         let tensors = Denoiser(configuration.network).layout.entries.count
@@ -90,9 +90,9 @@ struct MemoryForecastTests {
         )
         var small = Self.configuration
         small.launch.memoryGiB = 0.05
-        #expect(throws: MemoryShortage.self) { try small.checkMemory(ranksHere: 1, dataBytes: 0) }
+        #expect(throws: MemoryShortage.self) { try small.checkMemory(ranksHere: 1, dataBytes: DataBytes()) }
         small.launch.memoryGiB = 1
-        try small.checkMemory(ranksHere: 1, dataBytes: 0)
+        try small.checkMemory(ranksHere: 1, dataBytes: DataBytes())
     }
 
     @Test("The machine's memory is the number that the kernel reports")

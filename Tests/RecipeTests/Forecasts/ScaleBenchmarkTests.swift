@@ -81,7 +81,7 @@ struct ScaleBenchmarkTests {
         let configuration = Self.configuration()
         let work = StepWork(configuration)
         let taken = try [1, 8].map { machines in
-            let forecast = MemoryForecast(configuration, work, ranks: machines, ranksPerNode: 1, dataBytes: 0)
+            let forecast = MemoryForecast(configuration, work, ranks: machines, ranksPerNode: 1, dataBytes: DataBytes())
             let planned = forecast.networks.reduce(forecast.stepBytes) {
                 $0 + forecast.bytes($1, .weights) + forecast.bytes($1, .gradients)
             }

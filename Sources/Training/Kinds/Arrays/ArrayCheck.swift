@@ -10,7 +10,7 @@ extension ArrayKind {
     package func notes(on source: any ExampleSource) throws -> [String] {
         guard let arrays = (source as? ArrayExamples)?.arrays else { return [] }
         var bounds = ArrayBounds(arrays)
-        let indices = Self.slices(of: arrays, mostNumbers: 1 << 21)
+        let indices = slices(of: arrays, mostNumbers: 1 << 21)
         try arrays.forEachRow(indices) { bounds.add($1) }
         return [bounds.text + (indices.count < arrays.count ? " (in a sample)" : "")] + arrays.doubts + bounds.doubts
             + [try noteOnFigures(of: source)].compactMap(\.self)

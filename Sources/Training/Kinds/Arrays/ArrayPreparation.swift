@@ -16,6 +16,17 @@ struct PreparedSource: Codable {
     let legends: [String: ArrayLegend]?
 }
 
+/// A transform with the hash of its JSON, which binds the prepared files to it. The JSON of large maps has hundreds of megabytes, so it
+/// is made only once.
+private struct HashedTransform {
+    let transform: ArrayTransform
+    let sha256: String
+
+    init(_ transform: ArrayTransform, json: Data) {
+        (self.transform, sha256) = (transform, json.withUnsafeBytes(SHA256Hasher.hash))
+    }
+}
+
 extension ArrayKind {
     private var layout: RunFolderLayout { RunFolderLayout(configuration.run.folder) }
     var transformFile: String { layout.latents + "/transform.json" }
@@ -25,18 +36,34 @@ extension ArrayKind {
 
     package func preparation(of source: any ExampleSource) throws -> Preparation {
         if let kept = source as? KeptArrays {
-            let part = Preparation.Part(files: files(kept.prepared.transform, count: kept.count)) { _, _ in
+            let part = Preparation.Part(files: kept.prepared.files) { _, _ in
                 throw kept.absence
             }
             return Preparation([part]) { kept.prepared.only(members(of: kept.count, heldOut: false)) }
         }
         guard let arrays = (source as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(source)") }
-        let (transform, notes) = try keptTransform(for: arrays).map { ($0, []) } ?? newTransform(for: arrays)
-        return preparation(of: arrays, by: transform, notes: notes)
+        if let kept = try keptTransform(for: arrays) {
+            return preparation(of: arrays, by: kept, notes: []) { try saveSource(arrays) }
+        }
+        let (transform, notes) = try newTransform(for: arrays)
+        return preparation(of: arrays, byNew: transform, notes: notes)
     }
 
-    private func preparation(of arrays: ArrayData, by transform: ArrayTransform, notes: [String]) -> Preparation {
-        let files = files(transform, count: arrays.count)
+    private func preparation(of arrays: ArrayData, byNew transform: ArrayTransform, notes: [String]) -> Preparation {
+        // The allocator would keep the memory of the sample, and then that of the encoder.
+        SystemHeap.trim()
+        let json = transform.jsonData
+        SystemHeap.trim()
+        return preparation(of: arrays, by: HashedTransform(transform, json: json), notes: notes) {
+            try saveSource(arrays)
+            try AtomicFile.write([UInt8](json), to: transformFile)
+        }
+    }
+
+    private func preparation(
+        of arrays: ArrayData, by hashed: HashedTransform, notes: [String], begin: @escaping () throws -> Void
+    ) -> Preparation {
+        let (transform, files) = (hashed.transform, files(hashed, count: arrays.count))
         let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
         let part = Preparation.Part(files: files) { range, _ in
             let rows = Tensor(uninitialized: Shape(range.count, 1, 1, prepared.rowWidth))
@@ -50,21 +77,42 @@ extension ArrayKind {
             }
             return .init(rows)
         }
-        return Preparation([part], notes: notes, begin: { try save(transform, arrays) }) {
+        return Preparation([part], notes: notes, begin: begin) {
             prepared.only(members(of: arrays.count, heldOut: false))
         }
     }
 
     package func sample(of examples: any ExampleSource, count: Int) throws -> DataSample {
         guard let arrays = (examples as? ArrayExamples)?.arrays else { preconditionFailure("ArrayKind: \(examples)") }
-        let indices = Array(Self.slices(of: arrays, mostNumbers: count * arrays.valueFields.width))
         let (transform, notes) = try newTransform(for: arrays)
-        let rows = zip(indices, try arrays.rows(indices)).map {
-            Array(
-                transform.encoded($1.values, conditions: $1.conditions, number: $0, sigmaData: sigmaData)[
-                    transform.networkPlaces])
+        let preparation = preparation(of: arrays, byNew: transform, notes: notes)
+        // The rules make several copies.
+        let indices = slices(of: arrays, mostNumbers: count * arrays.valueFields.width)
+        var rows: [[Float]] = []
+        try arrays.forEachRow(indices.spread(atMost: mostSampled(of: arrays) / 2)) { number, row in
+            let numbers = transform.encoded(
+                row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
+            rows.append(Array(numbers[transform.networkPlaces]))
         }
-        return (rows, observables(transform), preparation(of: arrays, by: transform, notes: notes))
+        return (rows, observables(transform), preparation)
+    }
+
+    /// The memory of a rank. A transform has some numbers for each place of an example, and passes through several copies on its way
+    /// to JSON. For two maps of 721 x 1440, a rank then gets 1,640 MiB, and takes 1,250.
+    func bytes(of examples: any ExampleSource) -> DataBytes {
+        let (kind, network) = (configuration.data.transform, configuration.network)
+        let (values, conditions) = (network.imageChannels, network.numberCount)
+        let transform = (kind == .unchanged || kind.dividesEnergy ? 25 : 130) * values + 200 * conditions
+        guard let arrays = (examples as? ArrayExamples)?.arrays, !hasLearnt else {
+            return DataBytes(kept: 2 * transform)
+        }
+        // The sample is in float64, and once more in float32.
+        let learning =
+            2 * transform + 12 * (values + conditions) * sampleIndices(of: arrays, isEarlier: keepsEarlierWays).count
+        let rowWidth = values + 3 * conditions
+        let writing =
+            3 * transform + 8 * rowWidth * min(arrays.count, examplesPerFile(count: arrays.count, rowWidth: rowWidth))
+        return DataBytes(kept: 2 * transform, preparing: max(learning, 6 * transform, writing))
     }
 
     /// That of the showers for a network of type `rings`; nil for others.
@@ -103,16 +151,16 @@ extension ArrayKind {
     /// The transform with which the run has prepared these data; nil if it must learn one.
     ///
     /// Throws: if it has prepared other data, and cannot begin again.
-    private func keptTransform(for arrays: ArrayData) throws -> ArrayTransform? {
-        guard let saved = try? savedTransform() else { return nil }
+    private func keptTransform(for arrays: ArrayData) throws -> HashedTransform? {
+        guard let saved = try? readTransform() else { return nil }
         let files = files(saved, count: arrays.count)
         let written = try? files.asWritten()
         guard hasLearnt else {
-            return try written?.count == arrays.count && holds(files, arrays, saved) ? saved : nil
+            return try written?.count == arrays.count && holds(files, arrays, saved.transform) ? saved : nil
         }
         let isComplete = !FileManager.default.fileExists(atPath: files.path(max(1, written?.fileCount ?? 0) + 1))
         let count = savedSource?.count ?? (isComplete ? written?.count : nil) ?? arrays.count
-        guard count == arrays.count, try holds(files, arrays, saved) else {
+        guard count == arrays.count, try holds(files, arrays, saved.transform) else {
             throw BatchFilesError.madeOtherwise(path: transformFile, what: "transform.sha256", found: "", wanted: "")
         }
         return saved
@@ -188,24 +236,28 @@ extension ArrayKind {
     /// The examples that a transform is learnt from.
     private func sampleIndices(of arrays: ArrayData, isEarlier: Bool) -> [Int] {
         let kind = configuration.data.transform
-        if kind != .quantiles, isEarlier || kind.dividesEnergy { return Self.slices(of: arrays, mostNumbers: 1 << 23) }
+        if kind != .quantiles, isEarlier || kind.dividesEnergy { return slices(of: arrays, mostNumbers: 1 << 23) }
         // Ranks would give away the examples that the evaluation compares with.
         let split = split(count: arrays.count)
         if kind == .quantiles {
             let heldOut = Set(split.heldOut)
-            return Self.slices(of: arrays, mostNumbers: 1 << 26).filter { !heldOut.contains($0) }
+            return slices(of: arrays, mostNumbers: 1 << 26).filter { !heldOut.contains($0) }
         }
-        let wanted = min(100_000, max(500, (1 << 23) / arrays.valueFields.width))
+        let wanted = min(100_000, max(500, (1 << 23) / arrays.valueFields.width), mostSampled(of: arrays))
         guard wanted < split.training.count else { return split.training }
         // Even distances could have the period of the data.
         let order = SampleOrder(seed: 1, count: split.training.count)
         return (0..<wanted).map { split.training[order.sample(at: $0).index] }.sorted()
     }
 
+    private func mostSampled(of arrays: ArrayData) -> Int {
+        configuration.mostSampledExamples(width: arrays.valueFields.width + arrays.conditionFields.width)
+    }
+
     /// The places of examples in at least 20 slices that are spread over all the data: 500, or more if they have fewer than
-    /// `mostNumbers` numbers together.
-    static func slices(of arrays: ArrayData, mostNumbers: Int) -> [Int] {
-        let wanted = min(arrays.count, max(500, mostNumbers / arrays.valueFields.width))
+    /// `mostNumbers` numbers together, or fewer if they would take too much memory.
+    func slices(of arrays: ArrayData, mostNumbers: Int) -> [Int] {
+        let wanted = min(arrays.count, max(500, mostNumbers / arrays.valueFields.width), mostSampled(of: arrays))
         let length = min(500, max(1, wanted / 20))
         let slices = (wanted + length - 1) / length
         return (0..<slices).flatMap { number in
@@ -317,22 +369,26 @@ extension ArrayKind {
     // MARK: - The run's files
 
     /// The files with the transformed examples.
-    private func files(_ transform: ArrayTransform, count: Int) -> BatchFiles {
+    private func files(_ hashed: HashedTransform, count: Int) -> BatchFiles {
         BatchFiles(
-            folder: layout.latents,
-            origin: ["transform.sha256": Array(transform.json.utf8).withUnsafeBytes(SHA256Hasher.hash)],
-            batch: max(1000, count / 100), count: count)
+            folder: layout.latents, origin: ["transform.sha256": hashed.sha256],
+            batch: examplesPerFile(count: count, rowWidth: PreparedArrays.rowWidth(for: hashed.transform)), count: count
+        )
     }
 
-    /// Writes the transform for the tools that use the run later.
-    private func save(_ transform: ArrayTransform, _ arrays: ArrayData) throws {
+    /// A file is made in memory, so it has at most 128 MiB.
+    private func examplesPerFile(count: Int, rowWidth: Int) -> Int {
+        min(max(1000, count / 100), configuration.boundsDataInMemory ? max(1, (1 << 25) / rowWidth) : .max)
+    }
+
+    /// Writes what the tools that use the run later must know about its data.
+    private func saveSource(_ arrays: ArrayData) throws {
         try FileManager.default.createDirectory(atPath: layout.latents, withIntermediateDirectories: true)
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         try AtomicFile.write(
             [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form, legends: arrays.legends))),
             to: sourceFile)
-        try AtomicFile.write(transform.json, to: transformFile)
     }
 
     var savedSource: PreparedSource? {
@@ -348,9 +404,9 @@ extension ArrayKind {
 
     /// All examples that the run has prepared.
     func preparedExamples() throws(CheckpointError) -> PreparedArrays {
-        let transform = try savedTransform()
-        guard let files = try files(transform, count: 1).asWritten() else { throw noPreparedArrays }
-        return PreparedArrays(files, transform, sigmaData: sigmaData)
+        let saved = try readTransform()
+        guard let files = try files(saved, count: 1).asWritten() else { throw noPreparedArrays }
+        return PreparedArrays(files, saved.transform, sigmaData: sigmaData)
     }
 
     private var noPreparedArrays: CheckpointError {
@@ -360,12 +416,14 @@ extension ArrayKind {
     /// The transform that the run has saved.
     ///
     /// Throws: if it has not prepared its data yet.
-    func savedTransform() throws(CheckpointError) -> ArrayTransform {
+    func savedTransform() throws(CheckpointError) -> ArrayTransform { try readTransform().transform }
+
+    private func readTransform() throws(CheckpointError) -> HashedTransform {
         guard let json = FileManager.default.contents(atPath: transformFile) else { throw noPreparedArrays }
         guard let transform = try? JSONDecoder().decode(ArrayTransform.self, from: json),
             transform.isIntact
         else { throw .damaged(path: transformFile, reason: "it is not the JSON that the stage prepare wrote") }
-        return transform
+        return HashedTransform(transform, json: json)
     }
 
     /// Returns `count` conditions of the data, in an order that the seed decides.

@@ -7,7 +7,7 @@ import DMDModels
 /// A row of these files is an example as the networks learn it, and then its conditions in the units of the data.
 struct PreparedArrays: ExampleSource {
     let height = 1, width = 1, classCount = 1, memoryByteCount = 0
-    private let files: BatchFiles
+    let files: BatchFiles
     let transform: ArrayTransform
     /// The deviation of each number.
     let sigmaData: Float
@@ -30,8 +30,13 @@ struct PreparedArrays: ExampleSource {
 
     /// The floats for one condition. The files hold only float32, so a float64 is cut into three whole numbers of 22 bits.
     /// Versions without ``ArrayTransform/conditionColumns`` have rounded it to one.
-    private var pieceCount: Int { transform.conditionColumns == nil ? 1 : 3 }
-    var rowWidth: Int { transform.width + pieceCount * transform.conditionCount }
+    private static func pieceCount(for transform: ArrayTransform) -> Int { transform.conditionColumns == nil ? 1 : 3 }
+    private var pieceCount: Int { Self.pieceCount(for: transform) }
+
+    static func rowWidth(for transform: ArrayTransform) -> Int {
+        transform.width + pieceCount(for: transform) * transform.conditionCount
+    }
+    var rowWidth: Int { Self.rowWidth(for: transform) }
 
     /// The row for an example's encoded numbers.
     func row(_ numbers: [Float], conditions: [Double]) -> [Float] {

@@ -1,0 +1,25 @@
+package import DMDDatasets
+import DMDRuns
+
+/// The memory that the data take in each rank.
+package struct DataBytes: Sendable, Equatable {
+    /// Beside the networks, while they train.
+    package let kept: Int
+    /// At the peak of the stage `prepare`, when there are no networks yet.
+    package let preparing: Int
+
+    package init(kept: Int = 0, preparing: Int = 0) { (self.kept, self.preparing) = (kept, preparing) }
+}
+
+extension RunConfiguration {
+    /// That of `examples`, which the run's kind of data has opened. Prepared pictures stay in their files.
+    package func dataBytes(of examples: any ExampleSource) -> DataBytes {
+        (kind as? ArrayKind)?.bytes(of: examples) ?? DataBytes(kept: kind.isPrepared ? 0 : examples.memoryByteCount)
+    }
+
+    /// False for runs of versions up to 0e29875, which keep the sizes of their samples and files however large an example is.
+    var boundsDataInMemory: Bool { run.defaults > 5 }
+
+    /// The most examples of `width` numbers that a rank reads at once for statistics: 600 MB in float64, but at least 16.
+    func mostSampledExamples(width: Int) -> Int { boundsDataInMemory ? max(16, 75_000_000 / width) : .max }
+}

@@ -1,0 +1,80 @@
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+import DMDRecipe
+import DMDRuns
+import DMDTensors
+import DMDTestSupport
+import DMDTraining
+import DMDTrainingTestSupport
+import Testing
+
+/// All rules together, on files, with a made-up timing.
+struct RecipeChoiceTests {
+    private let files = TemporaryRun()
+
+    /// The chosen settings as a run reads them.
+    private func chosen(_ sizes: [Int] = [8, 8], cores: Int = 2, memoryGiB: Double = 1000, _ overrides: String...)
+        throws -> RunConfiguration
+    {
+        let path = files.folder + "/data.npy"
+        func numbers(_ rows: Range<Int>) -> [Float] {
+            RandomStream(seed: 1, purpose: .checkNoise).normal(
+                Shape(rows.count, sizes.reduce(1, *)), step: 0, firstSample: rows.lowerBound
+            ).elements
+        }
+        try DurableFolder.create(files.folder)
+        try writeArrays(to: path, [("", [40] + sizes, numbers)])
+        let recipe = try Recipe(
+            source: path, minutes: 1, calls: 1, overrides: overrides + ["launch.memoryGiB=\(memoryGiB)"], cores: cores
+        ) { _, _, _ in
+            var pace = Pace()
+            (pace.teacher, pace.imitate, pace.distil, pace.call) = (0.01, 0.01, 0.1, 1e-4)
+            return pace
+        }
+        return try RunConfiguration.parse(yaml: recipe.yaml, fileName: "chosen")
+    }
+
+    @Test(
+        "A type of network that the user has set gets sizes of its own",
+        arguments: [
+            ("dit", [32, 32]), ("mlp", [32, 32]), ("adm", [32, 32]), ("ddpmpp", [2, 10, 16]), ("ncsnpp", [7, 7]),
+            ("grid", [5]), ("dit", [5]),
+        ])
+    func givenType(type: String, sizes: [Int]) throws {
+        #expect(try chosen(sizes, "network.type=\(type)").network.backbone.rawValue == type)
+    }
+
+    @Test(
+        "A key that does not fit the data or the choices is named",
+        arguments: [
+            "network.type=adm", "network.type=rings", "network.type=onnx", "network.patch=[1, 2, 3]",
+            "data.periodicAxis=4", "distil.minIndex=970",
+        ])
+    func misfit(override: String) {
+        #expect { try chosen([300], override) } throws: { "\($0)".contains(override.prefix { $0 != "=" }) }
+    }
+
+    @Test("Each core gets a rank, and all ranks equally many microbatches", arguments: [3, 12, 96])
+    func cores(count: Int) throws {
+        let run = try chosen([5], cores: count)
+        #expect(
+            run.launch.ranks == count
+                && [run.teacher.microbatches, run.distil.microbatches].allSatisfy { $0.isMultiple(of: count) })
+    }
+
+    @Test(
+        "Threads take the cores that a given batch cannot feed with ranks",
+        arguments: ["distil.batch=64", "teacher.microbatches=8"])
+    func givenBatch(override: String) throws {
+        let launch = try chosen([5], cores: 12, override).launch
+        #expect(launch.ranks == 4 && launch.threadsPerRank == 3)
+    }
+
+    @Test("Threads take the cores of ranks that the memory cannot hold, and too little for one rank is refused")
+    func memory() throws {
+        let launch = try chosen([5], cores: 12, memoryGiB: 0.5).launch
+        #expect(launch.ranks == 4 && launch.threadsPerRank == 3)
+        #expect(throws: MemoryShortage.self) { try chosen([5], cores: 12, memoryGiB: 0.05) }
+    }
+}
