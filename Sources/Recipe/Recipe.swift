@@ -227,7 +227,8 @@ package struct Recipe {
     private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
         if try run.openGraph(continuesRun: false) == nil { try findShowers(path) }
         if run.data.values.names.isEmpty,
-            let (names, others) = try ArrayFile.largestArrays(at: path, conditions: run.data.conditions)
+            let (names, others) = try ArrayFile.largestArrays(
+                at: path, conditions: run.data.conditions, hints: run.tableHints)
         {
             run.data.values.names = names
             notes.append(

@@ -85,7 +85,7 @@ struct TextTableTests {
                 Field(name: "kind", kind: .uint8, words: ["e-", "gamma"]), Field(name: "E"), Field(name: "eta"),
                 Field(name: "hits", kind: .int64),
             ])
-        let isNoted = ["title", "units", "dashes", "pandas", "r.txt"].contains { name.contains($0) }
+        let isNoted = ["title", "units", "dashes", "pandas", "r.txt", "empty rows"].contains { name.contains($0) }
         #expect(data.doubts.isEmpty != isNoted, "\(data.doubts)")
     }
 

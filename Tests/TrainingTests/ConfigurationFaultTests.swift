@@ -160,12 +160,17 @@ struct ConfigurationFaultTests {
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
             (
                 "network: {prediction: noise}",
-                "\"noise\" is not a prediction (edm, epsilon, v, flow, reverseFlow, x0, denoiser); use edm"
+                "\"noise\" is not a prediction (edm, epsilon, v, flow, reverseFlow, x0, denoiser); name what"
             ),
             (
                 "network: {noiseSchedule: sigmoid}",
                 "\"sigmoid\" is not a noise schedule (karras, stableDiffusion, ddpm, cosine, flow)"
             ),
+            ("network: {prediction: score}", "minus the score times"),
+            ("network: {noiseSchedule: linear}", "linear betas are \"ddpm"),
+            ("network: {noiseSchedule: betas 0 0.1}", "a first beta of 0"),
+            ("data: {header: 0}", "the first line has the number 1"),
+            ("data: {separator: \";\"}", "is for a table of text"),
             ("network: {noiseSchedule: betas 0.1 2 80}", "not alphas, their products or sigmas"),
             ("network: {conditional: 1}", "\"1\" is not true or false; use true"),
             ("network: {type: unet}", "\"unet\" is not a known network (adm, ddpmpp, ncsnpp, mlp"),

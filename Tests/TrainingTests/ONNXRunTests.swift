@@ -88,7 +88,7 @@ struct ONNXRunTests {
         let run = TemporaryRun()
         for (override, cause) in [
             ("data.values=turned", "the teacher reads x [2, 8, 8]"),
-            ("data.conditions=[mask, tokens]", "in this order"),
+            ("data.conditions=[mask, tokens]", "mask would reach the teacher's input tokens"),
             ("network.baseline=[[1, 1, 0], [0, 1, 0]]", "a map from 0 to 0"),
             ("network.studentRange=[1, -1]", "[least, most]"), ("network.prediction=eps", "epsilon"),
             ("network.startWaves=[[2, 0, 0, 0, 1]]", "below [2, 8, 8]"), ("network.startWaves=[[0, 1]]", "each axis"),

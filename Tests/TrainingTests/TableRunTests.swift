@@ -89,6 +89,29 @@ struct TableRunTests {
             }
     }
 
+    @Test("Classes that look like numbers are asked for by their values, typed or in a file with a row for each")
+    func numberedClasses() throws {
+        var run = try FileRun()
+        try run.write("rain.csv", lines: ["day,rain"] + (0..<200).map { "\(1 + $0 % 25),\($0).5" })
+        try run.configure("rain.csv") { ($0.data.conditions, $0.data.table.categorical) = (["day"], ["day"]) }
+        _ = try runAllStages(run.configuration, upTo: .prepare)
+        let (kind, days) = (ArrayKind(run.configuration), (1...25).map(String.init))
+        try run.write("days.csv", lines: ["day"] + days)
+        try TableFile([TableFile.Column(Field(name: "day")) { $0.map { Double($0 + 1) } }], count: 25).write(
+            to: run.path("days.npz"))
+        for name in ["days.csv", "days.npz"] {
+            #expect(try kind.conditions(inFile: run.path(name)).map { days.sorted()[Int($0[0])] } == days)
+        }
+        #expect(try kind.conditions(typed: ["03"]).map { days.sorted()[Int($0)] } == ["3"])
+        #expect { try kind.conditions(typed: ["0"]) } throws: { "\($0)".contains("0 is not a class") }
+        #expect { try run.configure("days.npz") { $0.data.table.header = .absent } } throws: {
+            "\($0)".contains("it is for tables of text")
+        }
+        #expect { try run.configure("rain.csv") { $0.data.table.categorical = ["rain"] } } throws: {
+            "\($0)".contains("more than 100 classes")
+        }
+    }
+
     @Test("Maps keep their mask in samples, and the report shows some")
     func maskedMaps() throws {
         var run = try FileRun()

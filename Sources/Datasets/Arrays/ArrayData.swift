@@ -12,6 +12,8 @@ package struct ArrayData: Sendable {
     package let valueFields: [Field], conditionFields: [Field]
     /// How the files hold a table; nil if an example is a single array.
     package private(set) var form: TableForm?
+    /// See ``ArrayFile/textSettings(of:hints:)``.
+    package private(set) var textSettings: String?
 
     /// Arrays that are in no file.
     package init(values: any NumberArray, conditions: [any NumberArray]) {
@@ -37,6 +39,7 @@ package struct ArrayData: Sendable {
     /// What the result of opening files depends on.
     private struct Key: Equatable {
         let files: [String], values: [String], conditions: [String], layout: ExampleLayout
+        let hints: TableHints
         let states: [FileState?]
     }
 
@@ -45,46 +48,51 @@ package struct ArrayData: Sendable {
     ///
     /// Throws: if an array cannot be used, or if they have different numbers of examples.
     package init(
-        path: String, values: [String], conditions: [String], layout: ExampleLayout = .auto, order: FileOrder = .numbers
+        path: String, values: [String], conditions: [String], layout: ExampleLayout = .auto,
+        order: FileOrder = .numbers, hints: TableHints = TableHints()
     ) throws(DatasetError) {
         let files = try ArrayFile.files(at: path, order: order)
         var all = files
         for name in conditions where ArrayFile.isNPY(name) { all += try ArrayFile.files(at: name, order: order) }
         let key = Key(
-            files: all, values: values, conditions: conditions, layout: layout, states: all.map(FileState.init))
+            files: all, values: values, conditions: conditions, layout: layout, hints: hints,
+            states: all.map(FileState.init))
         if let kept = Self.kept.withLock({ $0 }), kept.key == key {
             self = kept.data
             return
         }
-        try self.init(files: files, values: values, conditions: conditions, layout: layout, order: order)
+        try self.init(files: files, values: values, conditions: conditions, layout: layout, order: order, hints: hints)
         if files.count >= Self.fewestKept { Self.kept.withLock { [self] in $0 = (key, self) } }
     }
 
     /// The same for files that are already known.
     package init(
         files all: [String], values: [String], conditions: [String], layout: ExampleLayout = .auto,
-        order: FileOrder = .numbers
+        order: FileOrder = .numbers, hints: TableHints = TableHints()
     ) throws(DatasetError) {
-        let files = try ArrayFile.withRows(all)
-        let choice = try ColumnChoice(in: files[0], values: values, conditions: conditions)
-        var series = try ArraySeries(files: files, array: choice.values[0], countsLast: layout == .last)
+        let files = try ArrayFile.withRows(all, hints: hints)
+        let choice = try ColumnChoice(in: files[0], values: values, conditions: conditions, hints: hints)
+        var series = try ArraySeries(files: files, array: choice.values[0], countsLast: layout == .last, hints: hints)
         var (chosen, other) = (layout, nil as ExampleLayout?)
         let sizes = series.first.sizes
         if layout == .auto && files.count == 1 && series.first.isReversed && sizes.count > 1 {
             (chosen, other) = sizes[sizes.count - 1] > sizes[0] ? (.last, .first) : (.first, .last)
-            if chosen == .last { series = try ArraySeries(files: files, array: choice.values[0], countsLast: true) }
+            if chosen == .last {
+                series = try ArraySeries(files: files, array: choice.values[0], countsLast: true, hints: hints)
+            }
         }
         var (further, others): ([ArraySeries], [ArraySeries]) = ([], [])
         for name in choice.values.dropFirst() {
-            further.append(try ArraySeries(files: files, array: name, countsLast: chosen == .last))
+            further.append(try ArraySeries(files: files, array: name, countsLast: chosen == .last, hints: hints))
         }
-        var notes = try ArrayFile.notes(on: files[0]) + choice.notes
+        var notes = try ArrayFile.notes(on: files, hints: hints) + choice.notes
         for name in choice.conditions {
             let isFile = ArrayFile.isNPY(name)
             let own = isFile ? try ArrayFile.files(at: name, order: order) : files
             if isFile, order == .numbers { try ArrayFile.checkNumbers(of: files, own) }
             if own.count == 1, let note = Self.noteOnOrder(of: files, list: name) { notes.append(note) }
-            others.append(try ArraySeries(files: own, array: isFile ? "" : name, countsLast: chosen == .last))
+            others.append(
+                try ArraySeries(files: own, array: isFile ? "" : name, countsLast: chosen == .last, hints: hints))
         }
         if chosen == .auto && !further.isEmpty && sizes.count == 1 {
             chosen = .first
@@ -122,6 +130,7 @@ package struct ArrayData: Sendable {
         if choice.contents.isOfPar04, Set(files.map(Par04File.angle)).count > 1, !conditions.contains("angle") {
             notes.append("the files have particles of several angles; add angle to data.conditions, or name one file")
         }
+        textSettings = try ArrayFile.textSettings(of: files[0], hints: hints)
         (self.form, isOfPar04) = (form, choice.contents.isOfPar04)
         origin = Origin(
             fileCount: files.count, firstFile: files[0],
@@ -310,18 +319,33 @@ extension ArrayData {
 
 extension ArrayFile {
     /// Leaves out tables without rows, as threads of Geant4 without events write them, unless all are such.
-    package static func withRows(_ files: [String]) throws(DatasetError) -> [String] {
+    package static func withRows(_ files: [String], hints: TableHints = TableHints()) throws(DatasetError) -> [String] {
         var kept: [String] = []
         for file in files {
-            if isNamedAsText(file), expectedFormat(file) == .text, try TextTable.open(file).rowCount == 0 { continue }
+            if isNamedAsText(file), expectedFormat(file) == .text, try TextTable.open(file, hints).rowCount == 0 {
+                continue
+            }
             kept.append(file)
         }
         return kept.isEmpty ? files : kept
     }
 
-    /// What people should know about how a file is read.
-    package static func notes(on path: String) throws(DatasetError) -> [String] {
-        expectedFormat(path) == .text ? try TextTable.open(path).notes : []
+    /// What people should know about how some files are read. Only the first few that have notes are quoted.
+    package static func notes(on files: [String], hints: TableHints) throws(DatasetError) -> [String] {
+        guard expectedFormat(files[0]) == .text else { return [] }
+        var noted: [TextTable] = []
+        for file in files where expectedFormat(file) == .text {
+            let table = try TextTable.open(file, hints)
+            if !table.notes.isEmpty { noted.append(table) }
+        }
+        let others = noted.dropFirst(3).map(\.path)
+        return noted.prefix(3).flatMap(\.notes)
+            + (others.isEmpty ? [] : ["dmd2 data check has notes on \(others.listed(most: 3)) too"])
+    }
+
+    /// Says how a table of text is read, by the keys that change this; nil for other files.
+    package static func textSettings(of file: String, hints: TableHints) throws(DatasetError) -> String? {
+        expectedFormat(file) == .text ? "read with \(try TextTable.open(file, hints).settings)" : nil
     }
 
     /// What samples call an array. A file of conditions is called the same from every folder.

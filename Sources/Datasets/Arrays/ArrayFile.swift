@@ -102,8 +102,12 @@ package enum ArrayFile {
 
     /// True for a text that is mostly numbers. One whole number in each line is a list of prompts: classes of DiT.
     private static func isTable(_ file: OpenFile) -> Bool {
+        // These guesses choose the separator that gives the most numbers.
+        var hints = TableHints()
+        hints.keepsEarlierGuesses = true
         guard let bytes = try? file.start(1 << 16),
-            let text = try? TextTable.text(of: FileContent(bytes, name: file.path)), let layout = try? TextLayout(text)
+            let text = try? TextTable.text(of: FileContent(bytes, name: file.path)),
+            let layout = try? TextLayout(text, hints)
         else { return false }
         return layout.numberShare > 0.5 && (layout.columnCount > 1 || bytes.contains(DecimalMark.point.rawValue))
     }
@@ -112,8 +116,10 @@ package enum ArrayFile {
     /// `showers` or `group/values`; it is empty for npy. The first dimension counts the examples.
     ///
     /// Throws: if there is no such array, or if it holds neither numbers nor classes.
-    package static func open(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
-        let series = try ArraySeries(files: files(at: path), array: name)
+    package static func open(_ path: String, array name: String, hints: TableHints = TableHints()) throws(DatasetError)
+        -> any NumberArray
+    {
+        let series = try ArraySeries(files: files(at: path), array: name, hints: hints)
         return series.files.count == 1 ? series.first : series.joined(.first, counts: series.counts)
     }
 
@@ -123,12 +129,25 @@ package enum ArrayFile {
     }
 
     /// Opens an array of a single file.
-    static func openFile(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
+    static func openFile(_ path: String, array name: String, hints: TableHints = TableHints()) throws(DatasetError)
+        -> any NumberArray
+    {
+        let array = try storedArray(name, in: path, hints)
+        guard
+            WordCoder.areRepeated(wordCount: array.words?.count ?? 0, rowCount: array.count)
+                || hints.categorical.contains(name)
+        else { throw .badArray(name: array.name, problem: ArrayProblem.manyWords.text) }
+        return array
+    }
+
+    private static func storedArray(_ name: String, in path: String, _ hints: TableHints) throws(DatasetError)
+        -> any NumberArray
+    {
         switch expectedFormat(path) {
         case .npy: try NPYFile(path: path).array(name)
-        case .npz: try NPZFile(path: path).array(name)
+        case .npz: try NPZFile.open(path).array(name)
         case .netCDF3: try NetCDF3File(path: path).array(name)
-        case .text: try TextTable.open(path).array(name)
+        case .text: try TextTable.open(path, hints).array(name)
         case .foreign(let problem): throw .badArray(name: path, problem: problem)
         case .hdf5: try openHDF5(path, array: name)
         }
@@ -155,7 +174,7 @@ package enum ArrayFile {
 
     /// What a file holds.
     package struct Contents: Sendable, Equatable {
-        /// The names of the arrays, for ``open(_:array:)``. A column of a table in the file is `table/column`.
+        /// The names of the arrays, for ``open(_:array:hints:)``. A column of a table in the file is `table/column`.
         package var arrays: [String] = []
         /// The names of those tables. The empty one is the file itself.
         package var tables: [String] = []
@@ -175,14 +194,14 @@ package enum ArrayFile {
     }
 
     /// Lists what a file holds. Throws: if it is no file of arrays.
-    package static func contents(of path: String) throws(DatasetError) -> Contents {
+    package static func contents(of path: String, hints: TableHints = TableHints()) throws(DatasetError) -> Contents {
         var contents = Contents()
         switch expectedFormat(path) {
         case .npy: contents.add("", columns: try NPYFile(path: path).columns)
-        case .npz: contents = try NPZFile(path: path).contents
+        case .npz: contents = try NPZFile.open(path).contents
         case .netCDF3: contents.arrays = try NetCDF3File(path: path).names
         case .text:
-            let table = try TextTable.open(path)
+            let table = try TextTable.open(path, hints)
             guard table.rowCount > 0 else { throw .badArray(name: path, problem: "it has no rows") }
             contents.add("", columns: table.names)
         case .foreign(let problem): throw .badArray(name: path, problem: problem)
@@ -209,12 +228,14 @@ extension ArrayFile {
     /// coordinates. Nil if the files need no such choice.
     ///
     /// Throws: if several are the largest, unless they have the same named dimensions. Equal sizes alone may be chance.
-    package static func largestArrays(at path: String, conditions: [String]) throws(DatasetError) -> (
-        names: [String], others: [String]
-    )? {
-        let file = try withRows(files(at: path))[0]
+    package static func largestArrays(at path: String, conditions: [String], hints: TableHints = TableHints())
+        throws(DatasetError) -> (
+            names: [String], others: [String]
+        )?
+    {
+        let file = try withRows(files(at: path), hints: hints)[0]
         do throws(DatasetError) {
-            _ = try ColumnChoice(in: file, values: [], conditions: conditions)
+            _ = try ColumnChoice(in: file, values: [], conditions: conditions, hints: hints)
             return nil
         } catch {
             guard case .severalArrays = error else { throw error }

@@ -19,6 +19,7 @@ struct ArraySeries {
     /// The files with the array, and its name in them.
     let files: [String], array: String
     private let countsLast: Bool
+    private let hints: TableHints
     /// The array of the first file.
     let first: any NumberArray
     /// The size of the first dimension in each file.
@@ -37,13 +38,13 @@ struct ArraySeries {
     /// Opens each file once, and leaves only the first one open. `countsLast` is true if the last dimension counts the examples.
     ///
     /// Throws: if a file has no such array, or if examples in one file have other sizes than those in another.
-    init(files: [String], array: String, countsLast: Bool = false) throws(DatasetError) {
-        (self.files, self.array, self.countsLast) = (files, array, countsLast)
-        first = try Self.open(files[0], array, countsLast)
+    init(files: [String], array: String, countsLast: Bool = false, hints: TableHints) throws(DatasetError) {
+        (self.files, self.array, self.countsLast, self.hints) = (files, array, countsLast, hints)
+        first = try Self.open(files[0], array, countsLast, hints)
         var (counts, numbers) = ([first.count], try Self.singleNumber(first).map { [$0] })
         var (noteOnUnits, kind, words) = (nil as String?, first.kind, first.words.map(Set.init))
         for file in files.dropFirst() {
-            let next = try Self.open(file, array, countsLast)
+            let next = try Self.open(file, array, countsLast, hints)
             guard next.sizes.dropFirst() == first.sizes.dropFirst(), next.isSingleNumber == first.isSingleNumber else {
                 throw .badArray(name: next.name, problem: "its examples have other sizes than those of \(first.name)")
             }
@@ -51,7 +52,7 @@ struct ArraySeries {
                 throw .unusable(
                     source: next.name,
                     problem:
-                        "it holds \(words == nil ? "words" : "numbers"), but \(first.name) does not; correct one of them"
+                        "it holds \(words == nil ? "words" : "numbers"), but \(first.name) does not; correct one of them, or name a column of text in data.categorical"
                 )
             }
             words?.formUnion(next.words ?? [])
@@ -71,16 +72,18 @@ struct ArraySeries {
     }
 
     private static func open(
-        _ file: String, _ array: String, _ countsLast: Bool
+        _ file: String, _ array: String, _ countsLast: Bool, _ hints: TableHints
     ) throws(DatasetError) -> any NumberArray {
-        let array = try ArrayFile.openFile(file, array: array)
+        let array = try ArrayFile.openFile(file, array: array, hints: hints)
         // A list can have a second dimension of 1.
         return countsLast && array.sizes[array.sizes.count - 1] > 1 && array.sizes.count > 1
             ? TurnedArray(array) : array
     }
 
     /// Opens the array of one of the files.
-    func open(_ file: Int) throws(DatasetError) -> any NumberArray { try Self.open(files[file], array, countsLast) }
+    func open(_ file: Int) throws(DatasetError) -> any NumberArray {
+        try Self.open(files[file], array, countsLast, hints)
+    }
 
     private static func singleNumber(_ array: any NumberArray) throws(DatasetError) -> Double? {
         array.isSingleNumber ? try array.examples(0..<1)[0] : nil

@@ -17,6 +17,8 @@ extension OpenFile: ByteSource {
 struct NPZFile {
     private let file: OpenFile
     private let members: [ZipMember]
+    /// The names of the arrays. They are those that `numpy.load` shows.
+    private let names: [String]
 
     /// True if a file begins with a member that is an npy file.
     static func isNPZ(_ start: [UInt8]) -> Bool {
@@ -25,13 +27,22 @@ struct NPZFile {
         return start.dropFirst(30).prefix(nameLength).suffix(4).elementsEqual(".npy".utf8)
     }
 
-    init(path: String) throws(DatasetError) {
-        file = try OpenFile(path: path)
-        members = try ZipMember.all(in: file, allowsCompressed: true).filter { $0.name.hasSuffix(".npy") }
+    /// Each array is opened by itself. So that thousands of columns share one descriptor, the last file is kept while it is unchanged.
+    private static let last = Mutex<(state: FileState?, npz: NPZFile)?>(nil)
+
+    static func open(_ path: String) throws(DatasetError) -> Self {
+        let state = FileState(path)
+        if let kept = last.withLock({ $0 }), kept.npz.file.path == path, kept.state == state { return kept.npz }
+        let npz = try Self(path: path)
+        last.withLock { $0 = (state, npz) }
+        return npz
     }
 
-    /// The names of the arrays. They are those that `numpy.load` shows.
-    private var names: [String] { members.map { String($0.name.dropLast(4)) } }
+    private init(path: String) throws(DatasetError) {
+        file = try OpenFile(path: path)
+        members = try ZipMember.all(in: file, allowsCompressed: true).filter { $0.name.hasSuffix(".npy") }
+        names = members.map { String($0.name.dropLast(4)) }
+    }
 
     /// The arrays, and the columns of those that are tables, as `table/column`.
     var contents: ArrayFile.Contents {
@@ -42,7 +53,6 @@ struct NPZFile {
     }
 
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
-        let names = names
         guard let place = names.firstIndex(of: name) ?? names.firstIndex(where: { name.hasPrefix($0 + "/") }) else {
             throw .noArray(path: file.path, wanted: name, found: names.joined(separator: ", "))
         }

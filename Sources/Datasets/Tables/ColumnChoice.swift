@@ -5,17 +5,18 @@ import DMDFiles
 /// A name is that of an array or a column. In `values` it can also be that of a table or a group, and no name is the whole file:
 /// these stand for all their columns that are no conditions.
 struct ColumnChoice {
-    /// Names for ``ArrayFile/open(_:array:)``; conditions can be paths of npy files.
+    /// Names for ``ArrayFile/open(_:array:hints:)``; conditions can be paths of npy files.
     private(set) var values: [String] = []
     let conditions: [String]
     /// What was left out, and why.
     private(set) var notes: [String] = []
     let contents: ArrayFile.Contents
+    let hints: TableHints
 
     /// Throws: if a name is there twice, or if the file does not tell which arrays are the examples.
-    init(in path: String, values asked: [String], conditions: [String]) throws(DatasetError) {
-        let contents = try ArrayFile.contents(of: path)
-        self.contents = contents
+    init(in path: String, values asked: [String], conditions: [String], hints: TableHints) throws(DatasetError) {
+        let contents = try ArrayFile.contents(of: path, hints: hints)
+        (self.contents, self.hints) = (contents, hints)
         /// A column needs the name of its table only if another has the same.
         func full(_ name: String) -> String {
             let found = contents.arrays.filter { $0.hasSuffix("/" + name) }
@@ -50,7 +51,7 @@ struct ColumnChoice {
                 continue
             }
             do throws(DatasetError) {
-                let array = try ArrayFile.openFile(path, array: name)
+                let array = try ArrayFile.openFile(path, array: name, hints: hints)
                 if !array.isSingleNumber { found.append((name, array.sizes)) }
             } catch {
                 guard case .badArray(_, let problem) = error else { throw error }

@@ -25,7 +25,7 @@ package struct TableForm: Sendable, Equatable, Codable {
         group = table ?? (own.allSatisfy { $0.hasPrefix(folder + "/") } ? folder : "")
         switch ArrayFile.expectedFormat(path) {
         case .text:
-            container = .text(try TextTable.open(path).dialect)
+            container = .text(try TextTable.open(path, choice.hints).dialect)
             let ending = ArrayFile.ending(ofText: path)
             self.ending = ending + (FileExtension.of(path) == "gz" ? ".gz" : "")
         case .npy: (container, ending) = (.npy, "npy")

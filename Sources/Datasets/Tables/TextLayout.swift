@@ -1,13 +1,18 @@
 import DMDFiles
 import Foundation
 
-/// How a text file holds a table, as its first lines show: the separator, the names, and where the rows begin.
-///
-/// Each separator is tried. The one wins that gives the most numbers, in rows of one length below a line of names.
+/// How a text file holds a table, as ``TableHints`` state it or its first lines show: the separator, the names, and where the rows
+/// begin.
 struct TextLayout: Sendable {
     let separator: UInt8
+    /// Another separator that fits all lines as well.
+    private(set) var rivalSeparator: UInt8?
     /// The name of each column as the file has it, which can be empty; nil if no line names them.
     private(set) var names: [String]?
+    /// The line with the names; nil if there is no single one.
+    private(set) var headerLine: Int?
+    /// True if that line has numbers wherever the rows have.
+    private(set) var namesAreNumbers = false
     private(set) var columnCount = 0
     /// The first record that can be a row.
     private(set) var start = TextRecords.Place()
@@ -15,141 +20,121 @@ struct TextLayout: Sendable {
     private(set) var skippedLines: [Int] = []
     /// The share of the cells that are numbers.
     private(set) var numberShare = 0.0
+    /// Whether a row may equal the names, and whether it may begin with `# `.
+    private(set) var rowsMayEqualNames = false, rowsMayBeginWithHash = false
+    /// The columns of Geant4 with several numbers in a cell, and the sign between these.
+    private(set) var vectorCells: Set<Int> = [], vectorSeparator = UInt8(ascii: ";")
 
-    private static let separators = Array("\t;|,".utf8) + [TextRecords.blanks, TextRecords.noSeparator]
-    private static let mostRecords = 200, mostBytes = 1 << 20
-
-    private struct Record {
-        let place: TextRecords.Place
-        let cells: [String]
-        let isComment: Bool
-        /// What each cell holds.
-        let contents: [Content]
-
-        enum Content { case number, missing, word }
+    /// What speaks for the separator, beside the numbers that it gives.
+    private struct Evidence {
+        /// The titles, and the lines with another number of cells than the rows.
+        var misfitCount = 0
+        var namesFit = false, mostRowsFit = false, hasOnlyNumbers = false, beginsWithClasses = false
     }
 
-    /// Throws: if the file cannot be read, or if its names are no text.
-    init(_ content: FileContent) throws(DatasetError) {
-        if let declared = try Self(ofGeant4: content) {
+    private var evidence = Evidence()
+
+    private static let punctuation = Array("\t;|,".utf8)
+
+    /// Throws: if the file cannot be read, if its names are no text, or if they are not in the stated line.
+    init(_ content: FileContent, _ hints: TableHints) throws(DatasetError) {
+        if hints.header == .auto, let declared = Self(ofGeant4: content, hints) {
             self = declared
             return
         }
         // Excel reads its separator from such a line.
         let first = try content.bytes(0..<min(9, content.count)).drop { $0 >= 0x80 }
         let named = first.starts(with: "sep=".utf8) ? first.dropFirst(4).first : nil
-        var best: Self?
-        for separator in named.map({ [$0] }) ?? Self.separators {
-            let records = Self.records(content, separator).dropFirst(named == nil ? 0 : 1)
-            let layout = Self(separator, Array(records))
-            guard layout.columnCount > 1 || separator == TextRecords.noSeparator || named != nil else { continue }
-            // `2,5` is one number, unless the line of names has that comma too.
-            if separator == TextRecords.noSeparator, best?.names != nil { continue }
-            if layout.score > best?.score ?? -1 { best = layout }
+        let firstLine = if case .line(let line) = hints.header { line } else { named == nil ? 1 : 2 }
+        func layout(_ separator: UInt8) -> Self {
+            let sample = TextSample(
+                content, separator: separator, firstLine: firstLine, keepsEarlierGuesses: hints.keepsEarlierGuesses)
+            return Self(separator, sample, hints)
         }
-        guard let best else { preconditionFailure("TextLayout: every file can be one column") }
-        if best.names?.contains(where: { $0.contains("\u{FFFD}") }) == true {
-            throw .notText(source: content.name, line: max(1, best.start.line - 1))
+        if let separator = hints.separator.byte ?? named {
+            self = layout(separator)
+        } else {
+            let tables = (Self.punctuation + [TextRecords.blanks]).map(layout).filter { $0.columnCount > 1 }
+            let column = layout(TextRecords.noSeparator)
+            let richest = Self.withMostNumbers(tables, column)
+            self =
+                hints.keepsEarlierGuesses
+                ? richest : richest.orBetterFitting(tables, column, ending: ArrayFile.ending(ofText: content.name))
         }
-        self = best
+        if names?.contains(where: { $0.contains("\u{FFFD}") }) == true {
+            throw .notText(source: content.name, line: headerLine ?? 1)
+        }
+        if case .line(let line) = hints.header, headerLine != line {
+            throw .unusable(source: content.name, problem: "its line \(line) has no names; correct data.header")
+        }
+    }
+
+    private static func withMostNumbers(_ tables: [Self], _ column: Self) -> Self {
+        guard let best = tables.max(by: { $0.score < $1.score }) else { return column }
+        // `2,5` is one number, unless the line of names has that comma too.
+        return best.names == nil && column.score > best.score ? column : best
     }
 
     private var score: Double { numberShare + (names != nil && numberShare > 0 ? 0.5 : 0) }
 
-    /// The first records that are not empty.
-    private static func records(_ content: FileContent, _ separator: UInt8) -> [Record] {
-        var (reader, records, number) = (TextRecords(content, separator: separator), [Record](), NumberCell())
-        // With the wrong separator, a quotation need not end. With the right one, the reader of the rows reports it.
-        while records.count < mostRecords, records.count < 20 || reader.place.byte < mostBytes,
-            (try? reader.next()) == true
-        {
-            if reader.isEmpty { continue }
-            var cells = reader.cells.indices.map { reader[$0] }
-            let isComment = reader.beginsWithHash && !NumberCell.isMissing(cells[0])
-            if isComment {
-                cells[0] = cells[0].drop { $0 == UInt8(ascii: "#") || $0 == TextRecords.blanks }
-                if cells[0].isEmpty, separator == TextRecords.blanks { cells.removeFirst() }
-            }
-            records.append(
-                Record(
-                    place: reader.place, cells: cells.map(\.word), isComment: isComment,
-                    contents: cells.map { number.isNumber($0) ? .number : NumberCell.isMissing($0) ? .missing : .word })
+    /// Words such as `18 to 24` or `C;Go` can be cut too, even into numbers. So in a table with words, the separator wins that gives
+    /// the most lines one length. `ending` is the file's extension, which decides a tie.
+    private func orBetterFitting(_ tables: [Self], _ column: Self, ending: String) -> Self {
+        let hasNamedNumbers = evidence.namesFit && evidence.mostRowsFit && numberShare > 0
+        if evidence.hasOnlyNumbers || hasNamedNumbers && separator != TextRecords.blanks { return self }
+        let (usual, mayHaveBlanks) = (UInt8(ascii: ending == "csv" ? "," : "\t"), ["txt", "dat"].contains(ending))
+        func faults(_ layout: Self) -> (Int, Int, Double, Int) {
+            (
+                layout.evidence.misfitCount, layout.separator == TextRecords.blanks && !mayHaveBlanks ? 1 : 0,
+                -layout.numberShare, layout.separator == usual ? 0 : 1
             )
         }
-        return records
+        let candidates = tables.filter { $0.separator != TextRecords.blanks || $0.separator == separator }
+        guard var best = candidates.min(by: { faults($0) < faults($1) }) else { return self }
+        let isTable = best.evidence.misfitCount == 0 || best.evidence.namesFit && best.evidence.mostRowsFit
+        if !isTable, best.separator != usual, column.evidence.beginsWithClasses { return column }
+        let rivals = candidates.filter { ![best.separator, TextRecords.blanks].contains($0.separator) }
+        best.rivalSeparator = rivals.first { $0.evidence.misfitCount == best.evidence.misfitCount }?.separator
+        return best
     }
 
-    private init(_ separator: UInt8, _ all: [Record]) {
+    private init(_ separator: UInt8, _ sample: TextSample, _ hints: TableHints) {
         self.separator = separator
-        let records = all.allSatisfy(\.isComment) ? all : all.filter { !$0.isComment }
-        // Titles and names are at the top, so the lower half shows what a row looks like.
-        let lower = records.suffix((records.count + 1) / 2)
-        let lengths = Dictionary(grouping: lower, by: \.cells.count)
-        guard let (count, rows) = lengths.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) }) else {
-            return
+        guard let top = sample.all.first else { return }
+        let records = sample.records
+        let header: TextSample.Record?
+        let begin: Int
+        switch hints.header {
+        case .auto: (header, begin) = sample.likelyHeader
+        case .absent: (header, begin) = (nil, 0)
+        case .line:
+            (header, begin) = (top, records.prefix { $0.place.line == top.place.line || sample.isUnits($0) }.count)
         }
-        func cells(_ content: Record.Content, in column: Int) -> Int { rows.count { $0.contents[column] == content } }
-        let numeric = (0..<count).filter { cells(.number, in: $0) > cells(.word, in: $0) }
-        columnCount = count
-        numberShare = Double(numeric.reduce(0) { $0 + cells(.number, in: $1) }) / Double(count * lower.count)
-        let used = (0..<count).filter { column in rows.contains { !$0.cells[column].isEmpty } }
+        let (above, rows) = (records[..<begin].map(\.place.line), records[begin...])
+        let fitted = header.flatMap(sample.names)
+        (names, headerLine) = (fitted?.map(\.text) ?? header?.cells, header?.place.line)
+        namesAreNumbers = !sample.numeric.isEmpty && sample.numeric.allSatisfy { fitted?[$0].content ?? .word != .word }
+        columnCount = names?.count ?? sample.columnCount
+        numberShare = columnCount == sample.columnCount ? sample.numberShare : 0
+        start = rows.first?.place ?? Self.end
+        skippedLines = above.filter { $0 != header?.place.line }
+        guard !hints.keepsEarlierGuesses, !rows.isEmpty else { return }
 
-        /// The record as a name for each column. R has none for its names of the rows, and some programs end rows only with a
-        /// separator.
-        func names(_ record: Record) -> [(text: String, content: Record.Content)]? {
-            var names = Array(zip(record.cells, record.contents))
-            while names.count > count, names.last?.0 == "" { names.removeLast() }
-            if names.count == count - 1, count > 2 || !names.isEmpty && numeric.count < count {
-                names.insert(("", .missing), at: used.last == count - 1 ? 0 : names.count)
-            }
-            return names.count == count ? names : nil
+        rowsMayEqualNames = header.map(sample.couldBeRow) ?? false
+        rowsMayBeginWithHash = sample.hasClassWithHash || hints.categorical.contains(names?.first ?? "column1")
+        // What follows the names is read or reported, even if it looks like a comment.
+        if let headerLine, let next = sample.all.first(where: { $0.place.line > max(headerLine, above.last ?? 0) }) {
+            start = next.placeOfGap
         }
-        /// Nil for rows and titles. Otherwise higher for better names: all are words, and differ.
-        func merit(_ record: Record) -> Int? {
-            guard let names = names(record), used.dropFirst().allSatisfy({ !names[$0].text.isEmpty }) else {
-                return nil
-            }
-            let texts = used.map { names[$0].text }
-            let words = numeric.count { names[$0].content == .word }
-            // pandas calls columns without names 0, 1, 2.
-            let counted = texts.drop(while: \.isEmpty)
-            let counts =
-                counted.elementsEqual((0..<counted.count).map(String.init))
-                && (counted.count > 2 || rows.contains { Int($0.cells[numeric.last ?? 0]) == nil })
-            guard words > 0 || counts || numeric.isEmpty else { return nil }
-            let areWords = numeric.allSatisfy { names[$0].content != .number }
-            return (areWords ? 2 : 0) + (Set(texts).count == texts.count ? 1 : 0)
-        }
-        func isRow(_ record: Record) -> Bool {
-            record.cells.count == count && numeric.contains { record.contents[$0] == .number }
-                && numeric.allSatisfy { record.contents[$0] != .word }
-        }
-        // `Version,2` looks like a row of two columns, but names follow it.
-        let firstRow =
-            records.indices.first { index in
-                isRow(records[index]) && (index > 0 || merit(records[index]) == nil)
-                    && (isRow(records[min(index + 1, records.count - 1)])
-                        || !records[index...].prefix(8).contains { merit($0) == 3 })
-            } ?? min(records.count, 1 + (records.firstIndex { merit($0) != nil } ?? -1))
-        let merits = records[..<firstRow].map(merit)
-        var begin = firstRow
-        let header = merits.compactMap(\.self).max().flatMap { merits.firstIndex(of: $0) }
-        if let found = header {
-            // Below the names, only a line of units is passed over. Anything else is a row, and its fault is reported.
-            let units = records[(found + 1)..<firstRow].prefix { record in
-                guard !numeric.isEmpty, let units = names(record) else { return false }
-                return numeric.allSatisfy { units[$0].content == .word || ["", "-"].contains(units[$0].text) }
-                    && numeric.contains { !units[$0].text.isEmpty }
-            }
-            begin = found + 1 + units.count
-            self.names = names(records[found])?.map(\.text)
-        } else if let first = records.dropFirst(begin).first {
-            // NumPy writes the names as a comment.
-            let comment = all.last { $0.isComment && $0.place.byte < first.place.byte && merit($0) ?? 0 >= 2 }
-            self.names = comment.flatMap(names)?.map(\.text)
-        }
-        start = begin < records.count ? records[begin].place : Self.end
-        skippedLines = (0..<begin).filter { $0 != header }.map { records[$0].place.line }
+        let raggedCount = columnCount == sample.columnCount ? rows.count { !sample.fits($0) } : rows.count
+        let titleCount = above.count { $0 < header?.place.line ?? .max }
+        let hasNamedRows = sample.varietyOfFirstColumn == 1 && sample.columnCount > 2
+        let namesFit = fitted != nil && (header.map(sample.fits) == true || hasNamedRows)
+        evidence = Evidence(
+            misfitCount: raggedCount + titleCount + (header == nil || namesFit ? 0 : 1), namesFit: namesFit,
+            mostRowsFit: 10 * raggedCount <= rows.count,
+            hasOnlyNumbers: numberShare > 0 && sample.numeric == sample.used,
+            beginsWithClasses: sample.varietyOfFirstColumn <= 0.5)
     }
 
     /// The ``start`` of a file without rows.
@@ -158,7 +143,7 @@ struct TextLayout: Sendable {
     var hasRows: Bool { columnCount > 0 && start.byte != Self.end.byte }
 
     /// An ntuple of Geant4 begins with lines such as `#separator 44` and `#column double energy`. Nil for other files.
-    private init?(ofGeant4 content: FileContent) throws(DatasetError) {
+    private init?(ofGeant4 content: FileContent, _ hints: TableHints) {
         var (reader, separator, names) = (
             TextRecords(content, separator: TextRecords.blanks), UInt8(ascii: ","), [String]()
         )
@@ -171,10 +156,17 @@ struct TextLayout: Sendable {
             }
             let words = reader.cells.indices.map { reader[$0].word }
             if words[0] == "#separator", let code = words.last.flatMap({ UInt8($0) }) { separator = code }
-            if words[0] == "#column", words.count > 2 { names.append(words[2...].joined(separator: " ")) }
+            if words[0] == "#vector_separator", let code = words.last.flatMap({ UInt8($0) }) { vectorSeparator = code }
+            guard words[0] == "#column", words.count > 2 else { continue }
+            if !hints.keepsEarlierGuesses, words[1].hasSuffix("[]") || words[1].contains("vector<") {
+                vectorCells.insert(names.count)
+            }
+            names.append(words[2...].joined(separator: " "))
         }
         guard !names.isEmpty else { return nil }
-        (self.separator, self.names, columnCount, numberShare) = (separator, names, names.count, 1)
+        (self.separator, self.names, columnCount, numberShare) = (
+            hints.separator.byte ?? separator, names, names.count, 1
+        )
         start = isAtEnd ? Self.end : reader.place
     }
 }

@@ -10,11 +10,13 @@ final class TextTable: Sendable {
     let path: String
     let rowCount: Int
     let dialect: TextDialect
-    /// What people should know about how the file was read.
+    /// The guesses that may well be wrong, and the lines that were not read.
     let notes: [String]
 
     private let layout: TextLayout
     private let columns: [Column]
+    /// Where each column is in a row of a ``Block``.
+    private let places: [Range<Int>]
     private let blockStarts: [TextRecords.Place]
     /// The text of a compressed file, or of one in another encoding than UTF-8; nil if the file itself is read.
     private let decoded: FileContent?
@@ -23,12 +25,17 @@ final class TextTable: Sendable {
         let name: String
         /// Its place in a row.
         let cell: Int
+        /// The length of its vectors; nil if a cell is one number or word.
+        let length: Int?
         let content: Result<Content, DatasetError>
 
         enum Content {
             case numbers(DecimalMark, areWhole: Bool)
             case words(WordArray)
         }
+
+        /// Nil unless it holds numbers.
+        var mark: DecimalMark? { if case .success(.numbers(let mark, _)) = content { mark } else { nil } }
     }
 
     fileprivate static let blockRows = 256
@@ -36,30 +43,37 @@ final class TextTable: Sendable {
     /// The names of the columns, in the order of the file.
     var names: [String] { columns.map(\.name) }
 
+    /// The values of the keys that say how it is read.
+    var settings: String {
+        let header = layout.names == nil ? "none" : layout.headerLine.map(String.init) ?? "auto"
+        return "data.separator \(TableHints.Separator.name(of: layout.separator)), data.header \(header), "
+            + "data.decimalMark \(dialect.mark)"
+    }
+
     /// Throws: if there is no such column, or if it holds neither numbers nor classes.
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
-        guard let column = columns.first(where: { $0.name == name }) else {
+        guard let index = columns.firstIndex(where: { $0.name == name }) else {
             throw .noArray(path: path, wanted: name, found: names.listed(most: 40))
         }
-        switch try column.content.get() {
+        switch try columns[index].content.get() {
         case .words(let words): return words
         case .numbers(_, let areWhole):
             return TextColumn(
                 name: "\(path), column \(name.onOneLine)", kind: areWhole ? .int64 : .float64, table: self,
-                cell: column.cell)
+                sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
         }
     }
 
     // MARK: - Opening
 
     /// Each column is opened by itself, so the tables of unchanged files are kept.
-    private static let opened = Mutex<[String: (state: FileState?, table: TextTable)]>([:])
+    private static let opened = Mutex<[TableHints: [String: (state: FileState?, table: TextTable)]]>([:])
 
-    static func open(_ path: String) throws(DatasetError) -> TextTable {
+    static func open(_ path: String, _ hints: TableHints) throws(DatasetError) -> TextTable {
         let state = FileState(path)
-        if let kept = opened.withLock({ $0[path] }), kept.state == state { return kept.table }
-        let table = try TextTable(path: path)
-        opened.withLock { $0[path] = (state, table) }
+        if let kept = opened.withLock({ $0[hints]?[path] }), kept.state == state { return kept.table }
+        let table = try TextTable(path: path, hints)
+        opened.withLock { $0[hints, default: [:]][path] = (state, table) }
         return table
     }
 
@@ -76,18 +90,25 @@ final class TextTable: Sendable {
             Array(try TextFile.decode(content.allBytes(), source: content.name).utf8), name: content.name)
     }
 
-    private init(path: String) throws(DatasetError) {
+    private init(path: String, _ hints: TableHints) throws(DatasetError) {
         let content = try Self.text(of: FileContent(path: path))
-        let layout = try TextLayout(content)
+        let layout = try TextLayout(content, hints)
         (self.path, self.layout, decoded) = (path, layout, content.memoryByteCount > 0 ? content : nil)
-        var surveys = [ColumnSurvey](repeating: ColumnSurvey(), count: layout.columnCount)
+        var surveys = [ColumnSurvey](repeating: ColumnSurvey(mark: hints.decimalMark.stated), count: layout.columnCount)
         var (rows, number, starts, count) = (TextRows(content, layout), NumberCell(), [TextRecords.Place](), 0)
         while layout.hasRows, try rows.next() {
             if count.isMultiple(of: Self.blockRows) {
                 starts.append(rows.records.place)
                 FileProgress.note()
             }
-            for cell in surveys.indices { surveys[cell].add(rows[cell], line: rows.records.place.line, &number) }
+            let line = rows.records.place.line
+            for cell in surveys.indices {
+                if layout.vectorCells.contains(cell) {
+                    surveys[cell].add(vector: rows.vector(cell), line: line, &number)
+                } else {
+                    surveys[cell].add(rows[cell], line: line, &number)
+                }
+            }
             count += 1
         }
         (rowCount, blockStarts) = (count, starts)
@@ -99,42 +120,78 @@ final class TextTable: Sendable {
         if let twice = Dictionary(grouping: names, by: \.self).filter({ $0.value.count > 1 }).keys.min() {
             throw .unusable(source: path, problem: "several columns have the name `\(twice.onOneLine)`; rename one")
         }
-        let wordCells = cells.filter { surveys[$0].holdsWords }
-        let coders = try Self.words(in: wordCells, content, layout)
-        // Numbers such as 1,234 have the mark of the other columns.
-        let marks = Set(cells.filter { !surveys[$0].holdsWords }.compactMap { surveys[$0].mark })
-        let common = marks.count == 1 ? marks.first : nil
-        columns = zip(cells, names).map { cell, name in
-            let place = "\(path), column \(name.onOneLine)"
-            return Column(
-                name: name, cell: cell,
-                content: Result { () throws(DatasetError) in
-                    if let coder = coders[cell], coder.areClasses || !surveys[cell].holdsNumbers {
-                        return .words(try WordArray(name: place, coder))
-                    }
-                    let mark = try surveys[cell].mark(common: common, in: place)
-                    return .numbers(mark, areWhole: surveys[cell].areWhole(mark))
-                })
+        for (key, stated) in [("data.categorical", hints.categorical), ("data.numeric", hints.numeric)] where count > 0
+        {
+            guard let unknown = stated.first(where: { !names.contains($0) }) else { continue }
+            throw .unusable(
+                source: key, problem: "\(path) has no column `\(unknown.onOneLine)`; it has \(names.listed(most: 40))")
         }
+        let natures = zip(cells, names).map { surveys[$0].nature(name: $1, hints) }
+        let coders = try Self.words(
+            in: zip(cells, natures).filter { $1 != .numbers }.map(\.0),
+            labelCell: zip(cells, natures).first { $1 != .numbers && $1 != .statedClasses }?.0, content, layout)
+        // Numbers such as 1,234 have the mark of the other columns.
+        let marks = Set(zip(cells, natures).filter { $1 == .numbers }.compactMap { surveys[$0.0].mark })
+        let common = marks.count == 1 ? marks.first : hints.decimalMark.stated
+        var (columns, notes) = ([Column](), Self.notes(on: layout, rows, names: names, hints).map { "\(path): \($0)" })
+        for (cell, (name, nature)) in zip(cells, zip(names, natures)) {
+            let (place, survey) = ("\(path), column \(name.onOneLine)", surveys[cell])
+            let found = Result { () throws(DatasetError) -> Column.Content in
+                if let coder = coders[cell], let words = try survey.classes(coder, nature, in: place) {
+                    return .words(words)
+                }
+                let mark = try survey.mark(common: common, in: place)
+                return .numbers(mark, areWhole: survey.areWhole(mark))
+            }
+            if case .success(.words) = found, let sign = nature.sign {
+                notes.append(
+                    "\(place): taken for classes, since it has \(sign); data.categorical or data.numeric decides")
+            }
+            columns.append(Column(name: name, cell: cell, length: survey.vectorLengths.first, content: found))
+        }
+        if common == nil, layout.separator == UInt8(ascii: ";"), let cell = surveys.compactMap(\.firstInDoubt).first {
+            notes.append(
+                "\(path): the point in numbers such as \(cell.text) is taken for a decimal point; if it separates "
+                    + "thousands, set data.decimalMark to comma")
+        }
+        (self.columns, self.notes) = (columns, notes)
+        places = columns.map { $0.mark == nil ? 0 : $0.length ?? 1 }.consecutiveRanges
         dialect = TextDialect(
             separator: layout.separator == TextRecords.noSeparator ? nil : layout.separator, mark: common ?? .point,
             hasNames: layout.names != nil)
-        let isInDoubt = common == nil && layout.separator == UInt8(ascii: ";")
-        notes = [
-            layout.names == nil ? "no line of \(path) names the columns, so they are \(names.listed(most: 3))" : nil,
-            layout.skippedLines.isEmpty
-                ? nil
-                : "\(path): taken for titles or units, and not read: line "
-                    + layout.skippedLines.map(String.init).listed(),
-            surveys.compactMap(\.firstInDoubt).first.flatMap {
-                isInDoubt ? "\(path): the point in numbers such as \($0.text) is taken for a decimal point" : nil
-            },
-        ].compactMap(\.self)
     }
 
-    /// Reads the rows again, for the classes of some columns.
+    /// `rows` has read the whole table.
+    private static func notes(on layout: TextLayout, _ rows: TextRows, names: [String], _ hints: TableHints) -> [String]
+    {
+        var notes: [String] = []
+        if let rival = layout.rivalSeparator.map(TableHints.Separator.name) {
+            notes.append(
+                "the separator is taken to be \(TableHints.Separator.name(of: layout.separator)), but \(rival) fits too; "
+                    + "data.separator decides")
+        }
+        if hints.header == .auto, layout.names == nil {
+            notes.append(
+                "no line names the columns, so they are \(names.listed(most: 3)); if one does, set data.header to its number"
+            )
+        } else if hints.header == .auto, layout.namesAreNumbers {
+            notes.append(
+                "\(names.listed(most: 3)) are taken for the names of the columns; if they are a row, set data.header to none"
+            )
+        }
+        for (lines, what) in [
+            (layout.skippedLines, "taken for titles or units"),
+            (rows.emptyLines, "rows with only empty cells (\(rows.emptyLines.count))"),
+            (rows.commentLines, "rows with # (\(rows.commentLines.count)), taken for comments"),
+        ] where !lines.isEmpty {
+            notes.append("\(what), and not read: line " + lines.map(String.init).listed())
+        }
+        return notes
+    }
+
+    /// Reads the rows again, for the classes of some columns. Throws: if `labelCell` calls the last row a sum.
     private static func words(
-        in cells: [Int], _ content: FileContent, _ layout: TextLayout
+        in cells: [Int], labelCell: Int?, _ content: FileContent, _ layout: TextLayout
     ) throws(DatasetError) -> [Int: WordCoder] {
         var (rows, coders) = (TextRows(content, layout), cells.map { _ in WordCoder() })
         var sum: (line: Int, word: String)?
@@ -146,7 +203,7 @@ final class TextTable: Sendable {
                 if word.utf8.contains(0xEF), word.contains("\u{FFFD}") {
                     throw .notText(source: content.name, line: rows.records.place.line)
                 }
-                if index == 0, summaries.contains(word.lowercased()) {
+                if cell == labelCell, summaries.contains(word.lowercased()) {
                     (sum, sumCount) = ((rows.records.place.line, word), sumCount + 1)
                 }
                 coders[index].add(word)
@@ -155,7 +212,9 @@ final class TextTable: Sendable {
         if let sum, sumCount == 1 {
             throw .unusable(
                 source: "\(content.name), line \(sum.line)",
-                problem: "`\(sum.word)` looks like a summary of the rows above it; remove the line")
+                problem:
+                    "`\(sum.word)` looks like a summary of the rows above it; remove the line, or name its column in data.categorical"
+            )
         }
         return Dictionary(uniqueKeysWithValues: zip(cells, coders))
     }
@@ -183,15 +242,19 @@ final class TextTable: Sendable {
     private func block(_ index: Int) throws(DatasetError) -> Block {
         let key = BlockKey(table: identity, block: index)
         if let block = Self.blocks.withLock({ $0.blocks[key] }) { return block }
-        var marks = [DecimalMark?](repeating: nil, count: layout.columnCount)
-        for column in columns { if case .success(.numbers(let mark, _)) = column.content { marks[column.cell] = mark } }
+        let parts = columns.compactMap { column in column.mark.map { (column.cell, column.length, $0) } }
         let content = if let decoded { decoded } else { try FileContent(path: path) }
         var (rows, number, block) = (TextRows(content, layout, from: blockStarts[index]), NumberCell(), Block())
         for _ in 0..<min(Self.blockRows, rowCount - index * Self.blockRows) {
             guard try rows.next() else { throw .truncatedFile(source: path, byteCount: content.count) }
             block.lines.append(rows.records.place.line)
-            for (cell, mark) in marks.enumerated() {
-                block.numbers.append(mark.flatMap { number.value(rows[cell], $0) } ?? .nan)
+            for (cell, length, mark) in parts {
+                if let length {
+                    let numbers = rows.vector(cell).map { number.value($0, mark) ?? .nan }
+                    block.numbers += numbers.count == length ? numbers : Array(repeating: .nan, count: length)
+                } else {
+                    block.numbers.append(number.value(rows[cell], mark) ?? .nan)
+                }
             }
         }
         FileProgress.note()
@@ -203,15 +266,16 @@ final class TextTable: Sendable {
         return block
     }
 
-    fileprivate func numbers(_ rows: Range<Int>, in cell: Int) throws(DatasetError) -> [Double] {
-        var numbers: [Double] = []
-        numbers.reserveCapacity(rows.count)
-        while numbers.count < rows.count {
-            let (index, first) = (rows.lowerBound + numbers.count).quotientAndRemainder(dividingBy: Self.blockRows)
+    fileprivate func numbers(_ rows: Range<Int>, at own: Range<Int>) throws(DatasetError) -> [Double] {
+        let width = places.last?.upperBound ?? 0
+        var (numbers, rest) = ([Double](), rows)
+        numbers.reserveCapacity(rows.count * own.count)
+        while !rest.isEmpty {
+            let (index, first) = rest.lowerBound.quotientAndRemainder(dividingBy: Self.blockRows)
             let block = try block(index)
-            for row in first..<min(block.lines.count, first + rows.count - numbers.count) {
-                numbers.append(block.numbers[row * layout.columnCount + cell])
-            }
+            let found = first..<min(block.lines.count, first + rest.count)
+            for row in found { for place in own { numbers.append(block.numbers[row * width + place]) } }
+            rest = rest.dropFirst(found.count)
         }
         return numbers
     }
@@ -231,129 +295,11 @@ private struct TextColumn: NumberArray {
     let name: String
     let kind: NumberKind
     let table: TextTable
-    let cell: Int
+    let sizes: [Int]
+    let places: Range<Int>
 
     let firstDimension = FirstDimension.counts
-    var sizes: [Int] { [table.rowCount] }
 
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] { try table.numbers(range, in: cell) }
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] { try table.numbers(range, at: places) }
     func place(of example: Int) -> String { name + (table.line(ofRow: example).map { ", line \($0)" } ?? "") }
-}
-
-/// The rows of a table: its records without empty ones, comments, and the names of files that were joined.
-private struct TextRows {
-    private(set) var records: TextRecords
-    private let layout: TextLayout
-    private let path: String
-    private let names: [[UInt8]]
-    /// The columns that every row must have: all up to the last one with a name.
-    private let fewestCells: Int
-
-    init(_ content: FileContent, _ layout: TextLayout, from place: TextRecords.Place? = nil) {
-        records = TextRecords(content, separator: layout.separator, from: place ?? layout.start)
-        (self.layout, path) = (layout, content.name)
-        names = (layout.names ?? []).map { Array($0.utf8) }
-        fewestCells = names.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? layout.columnCount
-    }
-
-    subscript(cell: Int) -> ArraySlice<UInt8> { cell < records.cells.count ? records[cell] : [] }
-
-    /// Goes to the next row; false at the end. Throws: if it has too many cells, or too few.
-    mutating func next() throws(DatasetError) -> Bool {
-        while try records.next() {
-            let count = records.cells.count
-            let fits = count >= fewestCells && records.cells.dropFirst(layout.columnCount).allSatisfy(\.isEmpty)
-            if records.isEmpty || records.beginsWithHash && isComment(fits: fits) { continue }
-            guard fits else {
-                throw .unusable(
-                    source: "\(path), line \(records.place.line)",
-                    problem:
-                        "it has \(count) cell\(count == 1 ? "" : "s"), but the table has \(layout.columnCount) columns; "
-                        + "correct or remove the line, and put texts with the separator into quotation marks")
-            }
-            if names.isEmpty || !names.indices.allSatisfy({ self[$0].elementsEqual(names[$0]) }) { return true }
-        }
-        return false
-    }
-
-    /// A row can begin with `#N/A`, or with a word such as `#ff0000`.
-    private func isComment(fits: Bool) -> Bool {
-        let first = records[0]
-        if NumberCell.isMissing(first) { return false }
-        return !fits || layout.columnCount == 1 || first.dropFirst().first ?? TextRecords.blanks == TextRecords.blanks
-            || first.dropFirst().elementsEqual(names.first ?? [])
-    }
-}
-
-/// What the cells of a column hold.
-private struct ColumnSurvey {
-    typealias Cell = (text: String, line: Int)
-
-    private var numberCount = 0, wordCount = 0
-    /// The mark that its numbers must have; nil while all fit both.
-    private(set) var mark: DecimalMark?
-    private(set) var isUsed = false
-    /// True while all its numbers are whole, read with a point and read with a comma.
-    private var areWhole = (point: true, comma: true)
-    /// The first word; the first number that needs the other mark; the first whose meaning depends on the mark.
-    private var firstWord: Cell?, firstWithOtherMark: Cell?
-    private(set) var firstInDoubt: Cell?
-
-    var holdsWords: Bool { wordCount > numberCount }
-    /// A few names among many can look like numbers. More are numbers beside others in a form that is not read.
-    var holdsNumbers: Bool { 10 * numberCount > wordCount }
-
-    func areWhole(_ mark: DecimalMark) -> Bool { mark == .point ? areWhole.point : areWhole.comma }
-
-    private mutating func isNumber(_ cell: ArraySlice<UInt8>, _ mark: DecimalMark, _ number: inout NumberCell) -> Bool {
-        guard number.isNumber(cell, mark) else { return false }
-        if areWhole(mark), !number.wasWhole {
-            if mark == .point { areWhole.point = false } else { areWhole.comma = false }
-        }
-        return true
-    }
-
-    mutating func add(_ cell: ArraySlice<UInt8>, line: Int, _ number: inout NumberCell) {
-        if cell.isEmpty { return }
-        isUsed = true
-        if let mark, isNumber(cell, mark, &number) { return numberCount += 1 }
-        var found: Cell { (String(cell.word.prefix(40)).onOneLine, line) }
-        let (withPoint, withComma) = (isNumber(cell, .point, &number), isNumber(cell, .comma, &number))
-        guard withPoint || withComma else {
-            if NumberCell.isMissing(cell) { return }
-            wordCount += 1
-            return firstWord = firstWord ?? found
-        }
-        numberCount += 1
-        if withPoint == withComma {
-            if firstInDoubt == nil, cell.contains(where: { DecimalMark(rawValue: $0) != nil }) { firstInDoubt = found }
-        } else if mark == nil {
-            mark = withPoint ? .point : .comma
-        } else {
-            firstWithOtherMark = firstWithOtherMark ?? found
-        }
-    }
-
-    /// The mark of a column of numbers. `common` is that of the other columns, if they agree.
-    ///
-    /// Throws: if it has no numbers, if some cells are words, or if nothing tells what its numbers mean.
-    func mark(common: DecimalMark?, in column: String) throws(DatasetError) -> DecimalMark {
-        func fault(_ cell: Cell, _ problem: String) -> DatasetError {
-            .unusable(source: "\(column), line \(cell.line)", problem: "`\(cell.text)` \(problem)")
-        }
-        if numberCount == 0 { throw .badArray(name: column, problem: ArrayProblem.empty.text) }
-        if let firstWord {
-            throw fault(firstWord, "is not a number, but other cells of the column are; correct or remove the line")
-        }
-        if let firstWithOtherMark {
-            throw fault(
-                firstWithOtherMark, "has another decimal mark than the numbers above it; write all with a point")
-        }
-        if let known = mark ?? common { return known }
-        guard let firstInDoubt, firstInDoubt.text.contains(",") else { return .point }
-        throw fault(
-            firstInDoubt,
-            "can have a decimal comma or a comma between thousands; save the table with decimal points and without such commas"
-        )
-    }
 }

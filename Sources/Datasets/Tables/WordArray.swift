@@ -12,7 +12,7 @@ struct WordArray: NumberArray {
 
     /// Throws: if the words are too many to be classes.
     init(name: String, _ coder: WordCoder) throws(DatasetError) {
-        guard coder.areClasses else {
+        guard !coder.isFull else {
             throw .badArray(name: name, problem: ArrayProblem.manyWords.text)
         }
         let sorted = coder.places.sorted { $0.key < $1.key }
@@ -48,8 +48,10 @@ struct WordCoder {
     /// True once there are too many different words. Further ones are dropped.
     var isFull: Bool { places.count > Self.mostWords }
 
-    /// False for names that are rarely repeated.
-    var areClasses: Bool { !isFull && (codes.count < 20 || 2 * places.count <= codes.count) }
+    var areClasses: Bool { !isFull && Self.areRepeated(wordCount: places.count, rowCount: codes.count) }
+
+    /// False for names, which few rows share.
+    static func areRepeated(wordCount: Int, rowCount: Int) -> Bool { rowCount < 20 || 2 * wordCount <= rowCount }
 
     mutating func add(_ word: String) {
         guard !isFull else { return }

@@ -11,16 +11,93 @@ extension NetworkConfiguration.NetworkType: ConfigurationValue {
     package static var kind: String { "a known network (\(allCases.map(\.rawValue).joined(separator: ", ")))" }
 }
 
+// These two state facts about somebody's network, so their defaults are no advice.
+
 extension Prediction: ConfigurationValue {
     package static var kind: String { "a prediction (\(allCases.map(\.rawValue).joined(separator: ", ")))" }
+
+    /// What diffusers and denoising-diffusion-pytorch call them.
+    private static let otherNames: [String: Self] = [
+        "pred_noise": .epsilon, "v_prediction": .v, "pred_v": .v, "sample": .x0, "pred_x0": .x0,
+        "flow_prediction": .flow,
+    ]
+
+    package init?(node: Node) {
+        guard let name = node.scalar?.string, let value = Self(rawValue: name) ?? Self.otherNames[name] else {
+            return nil
+        }
+        self = value
+    }
+
+    package static func cure(for node: Node) -> String? {
+        node.string == "score"
+            ? "wrap the network so that it returns minus the score times the standard deviation of the noise, which is epsilon"
+            : "name what the network has learnt to return: the noise is epsilon, the clean example x0, and the velocity of "
+                + "flow matching is flow towards the noise or reverseFlow towards the data"
+    }
 }
 
 extension NoiseSchedule: ConfigurationValue {
     package static var kind: String { "a noise schedule (\(allCases.map(\.rawValue).joined(separator: ", ")))" }
 
+    /// The names of other programs leave the parameters open, so they are translated, but not accepted.
     package static func cure(for node: Node) -> String? {
-        node.string?.hasPrefix("betas") == true
-            ? "give each step's beta, above 0 and below 1, not alphas, their products or sigmas" : nil
+        let words = (node.string ?? "").split(separator: " ").map(String.init)
+        let form = "write it with the numbers of the network's training, as in"
+        return switch words.first ?? "" {
+        case "betas" where words.dropFirst().first.flatMap { Double($0) } == 0:
+            "a first beta of 0 is a step without noise; put a small one in its place, such as 1e-8"
+        case "betas": "give each step's beta, above 0 and below 1, not alphas, their products or sigmas"
+        case "linear":
+            "linear betas are \"ddpm betaStart=0.0001 betaEnd=0.02 steps=1000\", and the linear path of flow matching is flow"
+        case "ddpm": "\(form) \"ddpm betaStart=0.0001 betaEnd=0.02 steps=1000 time=index\""
+        case "stableDiffusion", "scaled_linear", "quad", "quadratic":
+            "\(form) \"stableDiffusion betaStart=0.00085 betaEnd=0.012 steps=1000\""
+        case "cosine", "squaredcos_cap_v2": "\(form) \"cosine steps=1000 offset=0.008 time=index\""
+        case "flow": "\(form) \"flow shift=1 time=fraction\""
+        case "karras", "edm": "\(form) \"karras sigmaMin=0.002 sigmaMax=80 rho=7\""
+        default: "name that of the network's training, or give the beta of each step, as in \"betas 0.001 0.002 0.004\""
+        }
+    }
+}
+
+extension TableHints.Separator: ConfigurationWord {
+    /// The sign itself stands for its name.
+    package init?(node: Node) {
+        guard let text = node.scalar?.string,
+            let value = Self(rawValue: text) ?? Self.allCases.first(where: { $0.byte.map { [$0] } == Array(text.utf8) })
+        else { return nil }
+        self = value
+    }
+
+    package static func cure(for node: Node) -> String? { "name the file's, or save it with one of these" }
+}
+
+extension TableHints.Mark: ConfigurationWord {
+    package static func cure(for node: Node) -> String? { "1.5 has a point, and 1,5 a comma" }
+}
+
+extension TableHints.Header: ConfigurationValue {
+    package static var kind: String { "auto, none or the number of a line" }
+
+    package init?(node: Node) {
+        switch node.scalar?.string {
+        case "auto": self = .auto
+        case "none": self = .absent
+        default:
+            guard let line = Int(node: node), line > 0 else { return nil }
+            self = .line(line)
+        }
+    }
+
+    package static func cure(for node: Node) -> String? { "the first line has the number 1" }
+
+    package var yaml: String {
+        switch self {
+        case .auto: "auto"
+        case .absent: "none"
+        case .line(let line): line.yaml
+        }
     }
 }
 

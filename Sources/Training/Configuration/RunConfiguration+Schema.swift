@@ -38,6 +38,21 @@ extension RunConfiguration {
             "conditioning arrays or columns, one row per example: names in the same file, or paths of npy files",
             files: []),
         ConfigurationKey(
+            "data.separator", \.data.table.separator, .any,
+            "what separates the cells in a table of text; none = it has one column; auto = guessed", before: .auto),
+        ConfigurationKey(
+            "data.header", \.data.table.header, .any,
+            "the line of a table of text that names its columns; auto = guessed", before: .auto),
+        ConfigurationKey(
+            "data.decimalMark", \.data.table.decimalMark, .any,
+            "decimal mark in a table of text; the other sign may separate thousands; auto = guessed", before: .auto),
+        ConfigurationKey(
+            "data.categorical", \.data.table.categorical, .any,
+            "columns in a table of text that hold classes, even if they look like numbers", before: []),
+        ConfigurationKey(
+            "data.numeric", \.data.table.numeric, .any,
+            "columns in a table of text that hold numbers, even if they look like codes, such as 007", before: []),
+        ConfigurationKey(
             "data.examples", \.data.examples, .any,
             "what counts the examples of arrays: their first or last dimension (first, last), or their files, one example "
                 + "each (files); auto = found out from the files", before: .first),

@@ -48,6 +48,13 @@ package struct RunConfiguration: ConfigurationFile {
         set { data.autoencoder = newValue }
     }
 
+    /// How a table of text is read. A run keeps the guesses of the version that began it.
+    package var tableHints: TableHints {
+        var hints = data.table
+        hints.keepsEarlierGuesses = run.defaults <= 5
+        return hints
+    }
+
     package var run: RunIdentity {
         get { settings.run }
         set { settings.run = newValue }
@@ -109,6 +116,9 @@ package struct DataConfiguration: Sendable, Equatable {
 
     /// The arrays with what is known about each example: names in the file, or paths of npy files.
     package var conditions: [String] = []
+
+    /// What is stated about a table of text. Readers take ``RunConfiguration/tableHints``.
+    package var table = TableHints()
 
     /// Which numbers of the files make an example.
     package var examples = ExampleLayout.auto

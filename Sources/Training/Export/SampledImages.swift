@@ -85,10 +85,34 @@ package struct SampledImages {
         try TIFFFile.write(pages, to: path)
     }
 
+    /// Writes a file of NumPy, in the units of the pictures that the run has learnt.
+    package func writeArray(to path: String) throws {
+        let pictures = try Images(
+            height: images.shape[1], width: images.shape[2], channels: images.shape[3], values: images.elements)
+        guard kind is any PictureKind else { return try pictures.writeArray(to: path, of: .float32) { Double($0) } }
+        let levels = try PictureScale(kind.configuration, []).levels().ofSamples
+        if levels == PictureLevels().bytes { return try pictures.writeArray(to: path) }
+        try pictures.writeArray(to: path, of: .float32) { Double(levels.value(at: ($0 + 1) / 2)) }
+    }
+
     /// Writes `images` `[N, C, H, W]` and `labels` `[N]`, float32, to a safetensors file, whole or not at all.
     package func writeTensors(to path: String) throws(CheckpointError) {
         let labels = Tensor(labels.map(Float.init), Shape(labels.count))
         _ = try SafetensorsFile.replace(
             path, by: [("images", channelsFirst(images)), ("labels", labels)], metadata: metadata)
+    }
+}
+
+extension Images {
+    /// Writes the array `values` to a file of NumPy: `[N, H, W, C]`, or `[N, H, W]` if they are grey. By default it has bytes.
+    package func writeArray(
+        to path: String, of kind: NumberKind = .uint8,
+        level: @escaping (Float) -> Double = { Double(UInt8(sampleOf: $0)) }
+    ) throws(CheckpointError) {
+        let field = Field(name: "values", sizes: [height, width] + (channels == 1 ? [] : [channels]), kind: kind)
+        let column = TableFile.Column(field) {
+            values[$0.lowerBound * field.width..<$0.upperBound * field.width].map(level)
+        }
+        try TableFile([column], count: count).write(to: path)
     }
 }

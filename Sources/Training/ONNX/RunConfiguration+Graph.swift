@@ -38,6 +38,19 @@ extension RunConfiguration {
 }
 
 extension ONNXNetwork {
+    /// Conditions reach the inputs in their order. Throws if one has the name of another input than it would reach.
+    func checkOrder(of fields: [Field]) throws(DatasetError) {
+        let inputs = conditions.map(\.name)
+        for (name, input) in zip(fields.map(\.name), inputs)
+        where fields.count == inputs.count && name != input && inputs.contains(name) {
+            throw .unusable(
+                source: "data.conditions",
+                problem:
+                    "\(name) would reach the teacher's input \(input); name them in this order: \(inputs.listed(most: 40))"
+            )
+        }
+    }
+
     /// Throws unless the arrays have the sizes of the inputs. They may be flat, and several columns may make up one input.
     func checkReads(_ arrays: ArrayData) throws(DatasetError) {
         func fit(_ fields: [Field], _ ports: [GraphPort]) -> Bool {

@@ -4,29 +4,29 @@ import DMDFiles
 
 extension DataSurvey {
     /// Reads all arrays of some files. Several files have the same arrays.
-    package init(arraysIn all: [String]) throws(DatasetError) {
-        let files = try ArrayFile.withRows(all)
-        let contents = try ArrayFile.contents(of: files[0])
+    package init(arraysIn all: [String], hints: TableHints = TableHints()) throws(DatasetError) {
+        let files = try ArrayFile.withRows(all, hints: hints)
+        let contents = try ArrayFile.contents(of: files[0], hints: hints)
         guard !contents.arrays.isEmpty else {
             throw .badArray(name: files[0], problem: contents.closed.first ?? "it has no arrays")
         }
         var singles: [String] = []
-        for name in files.count > 1 ? contents.arrays : [] where try Self.isSingleNumber(name, in: files[0]) {
+        for name in files.count > 1 ? contents.arrays : [] where try Self.isSingleNumber(name, in: files[0], hints) {
             singles.append(name)
         }
-        let notes = try ArrayFile.notes(on: files[0])
+        let notes = try ArrayFile.notes(on: files, hints: hints)
         var (findings, readable) = ([String](), [(line: Int, array: any NumberArray, doubts: [String])]())
         for name in contents.arrays {
             let head = name.isEmpty ? (files.count == 1 ? "array: " : "") : "\(name.onOneLine): "
             do throws(DatasetError) {
                 if files.count == 1 {
-                    let array = try ArrayFile.open(files[0], array: name)
+                    let array = try ArrayFile.open(files[0], array: name, hints: hints)
                     readable.append((findings.count, array, []))
                     findings.append(head + Self.sizes(of: array))
                 } else {
                     // Single numbers in the files are taken for their conditions.
                     let data = try ArrayData(
-                        files: files, values: [name], conditions: singles.contains(name) ? [] : singles)
+                        files: files, values: [name], conditions: singles.contains(name) ? [] : singles, hints: hints)
                     readable.append((findings.count, data.values[0], data.doubts.filter { !notes.contains($0) }))
                     findings.append(head + data.summary)
                 }
@@ -38,6 +38,7 @@ extension DataSurvey {
         for ((line, array, doubts), numbers) in zip(readable, try NumberRange.all(of: readable.map(\.array))) {
             findings[line] += ", " + ([Self.text(numbers, of: array)] + doubts).joined(separator: "; ")
         }
+        if let settings = try ArrayFile.textSettings(of: files[0], hints: hints) { findings.append(settings) }
         self.init(findings: findings + contents.closed + notes)
     }
 
@@ -47,9 +48,11 @@ extension DataSurvey {
     }
 
     /// False for arrays that cannot be used.
-    private static func isSingleNumber(_ name: String, in file: String) throws(DatasetError) -> Bool {
+    private static func isSingleNumber(_ name: String, in file: String, _ hints: TableHints) throws(DatasetError)
+        -> Bool
+    {
         do throws(DatasetError) {
-            return try ArrayFile.open(file, array: name).isSingleNumber
+            return try ArrayFile.open(file, array: name, hints: hints).isSingleNumber
         } catch {
             guard case .badArray = error else { throw error }
             return false

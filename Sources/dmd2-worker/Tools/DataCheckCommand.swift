@@ -3,6 +3,7 @@ import DMDCoordination
 import DMDDatasets
 import DMDFiles
 import DMDRuns
+import DMDTraining
 import Foundation
 
 /// `dmd2 data check`: shows the content of a file or folder.
@@ -13,6 +14,7 @@ struct DataCheckCommand: ParsableCommand {
 
               dmd2 data check pictures --sheet sheet.png
               dmd2 data check events.csv
+              dmd2 data check spectra.csv --set data.header=1
               dmd2 data check events.h5
               dmd2 data check events/*.npy
             """)
@@ -27,7 +29,15 @@ struct DataCheckCommand: ParsableCommand {
     @Flag(help: "Also list each picture with its caption or class, as a run would read it.")
     var list = false
 
+    @OptionGroup var overrides: ConfigurationOverrides
+
     private static let mostNamed = 20
+
+    func validate() throws {
+        for key in overrides.assignments.map({ String($0.prefix { $0 != "=" }) }) where !TableHints.keys.contains(key) {
+            throw ValidationError("--set takes \(TableHints.keys.listed(most: 5)) here, not \(key)")
+        }
+    }
 
     func run() throws {
         if let sheet { try AtomicFile.checkPlace(sheet) }
@@ -35,12 +45,14 @@ struct DataCheckCommand: ParsableCommand {
         for path in paths where !ArrayFile.isPattern(path) && !FileManager.default.fileExists(atPath: path) {
             throw CommandFailure(.inputMissing, "\(path): no such file or folder")
         }
+        let hints = try RunConfiguration.draft(yaml: "run: {name: check}", overrides: overrides.assignments).tableHints
+        try hints.checkApply(to: path)
         var display = StepsDisplay()
         let survey =
-            if paths.count == 1 {
+            if paths.count == 1, hints.statedKeys.isEmpty {
                 try DataSurvey(path: path) { display.show("pictures", step: $0, of: $1) }
             } else {
-                try DataSurvey(arraysIn: paths)
+                try DataSurvey(arraysIn: paths.count == 1 ? ArrayFile.files(at: path) : paths, hints: hints)
             }
         display.finish()
         for line in survey.findings { print(line) }

@@ -89,9 +89,12 @@ struct SampleCommand: ParsableCommand {
     @Option(
         help: """
             The file to write: one picture (.png), a page for each picture (.tif), numbers for labels (.safetensors), or arrays and tables \
-            (.h5, .csv, .tsv, .csv.gz, .npy, .npz). A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
+            (.h5, .csv, .tsv, .csv.gz, .npy, .npz). The last two also take a run's pictures. A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
             """)
     var output: String?
+
+    /// Such a file can hold pictures too.
+    private var isForNumPy: Bool { [".npy", ".npz"].contains { output?.hasSuffix($0) == true } }
 
     private var format: SampleFormat? { output.flatMap { SampleFormat($0) } }
 
@@ -118,9 +121,12 @@ struct SampleCommand: ParsableCommand {
             )
         }
         if prompts.areGiven {
+            if conditions != nil {
+                throw ValidationError("--conditions and --prompt do not go together; leave one out")
+            }
             if labels != nil { throw ValidationError("--labels and --prompt do not go together; leave one out") }
-            if let output, format != .png, format != .folder {
-                throw ValidationError("--output \(output): for pictures of prompts, end it in .png or /")
+            if let output, format != .png, format != .folder, !isForNumPy {
+                throw ValidationError("--output \(output): for pictures of prompts, end it in .png, .npy, .npz or /")
             }
         } else if prompts.guidance != nil {
             throw ValidationError("--guidance goes with --prompt")
@@ -167,7 +173,12 @@ struct SampleCommand: ParsableCommand {
             throw CommandFailure(.usage, "\(folder.path) draws captions, not labels: add --prompt \"...\"")
         }
         if let kind = configuration.kind as? ArrayKind { return try writeArrays(folder, kind) }
-        if format == .table { throw CommandFailure(.usage, "\(folder.path) draws images, not arrays; use .png") }
+        if format == .table, !isForNumPy {
+            throw CommandFailure(.usage, "\(folder.path) draws images, not tables; use .png, .tif, .npy or .npz")
+        }
+        if conditions != nil {
+            throw CommandFailure(.usage, "\(folder.path) draws images; give their classes in --labels")
+        }
         let classes = configuration.network.classes
         let asked = labels?.values ?? Array(0..<classes)
         if let label = asked.first(where: { !(0..<classes).contains($0) }) {
@@ -191,7 +202,8 @@ struct SampleCommand: ParsableCommand {
         case .png, nil: try AtomicFile.write(PNGFile.encode(samples.picture), to: output)
         case .folder: try samples.writePictures(toFolder: output)
         case .tif: try samples.writeTIFF(to: output)
-        case .safetensors, .table: try samples.writeTensors(to: output)
+        case .safetensors: try samples.writeTensors(to: output)
+        case .table: try samples.writeArray(to: output)
         }
         let calls = samples.networkCalls
         print("\(output): \(count) images of \(folder.path), \(counted(calls, "network call")) each")
@@ -251,6 +263,13 @@ struct SampleCommand: ParsableCommand {
         let rows = try file.map(kind.conditions(inFile:))
         let given = try rows ?? conditions.map { [try kind.conditions(typed: $0.values)] }
         let count = images ?? rows?.count ?? 1000
+        if let rows, !count.isMultiple(of: rows.count) {
+            StandardError.write(
+                line: "\(counted(count, "example")) for \(rows.count) rows of conditions: "
+                    + (count < rows.count
+                        ? "only the first rows are used" : "the first rows are used once more than the others"),
+                from: "dmd2")
+        }
         var display = StepsDisplay()
         let samples = try SampledArrays(
             sampler(folder, configuration), configuration: configuration, count: count, conditions: given,
@@ -263,7 +282,8 @@ struct SampleCommand: ParsableCommand {
         }
         print(
             "\(output): \(NumberText.count(count)) examples of \(folder.path), "
-                + "\(counted(samples.networkCalls, "network call")) each")
+                + "\(counted(samples.networkCalls, "network call")) each"
+                + (seed == nil ? "; without --seed, each call draws from the same noise" : ""))
     }
 
     private var choosesWeights: Bool { step != nil || values != nil }
@@ -297,6 +317,8 @@ struct SampleCommand: ParsableCommand {
         let pictures = try stableDiffusion.draw(model, captions, seed: seed ?? 0, guidance: prompts.guidance)
         if format == .folder {
             try pictures.writePNGs(toFolder: output)
+        } else if isForNumPy {
+            try pictures.writeArray(to: output)
         } else if captions.count == 1 {
             try AtomicFile.write(pictures.png(), to: output)
         } else {
@@ -331,6 +353,8 @@ struct SampleCommand: ParsableCommand {
         display.finish()
         if format == .folder {
             try pictures.writePNGs(toFolder: output)
+        } else if isForNumPy {
+            try pictures.writeArray(to: output)
         } else {
             // A single picture is shown large.
             try pictures.writePNG(to: output, columns: columns(count), cellSize: count == 1 ? 256 : 96)

@@ -81,6 +81,7 @@ private struct ArrayBounds {
         return arrays.summary
             + (arrays.form == nil ? "; values \(fields[0].content)" : "; values: \(Array(values).listed(most: 20))")
             + (conditions.isEmpty ? "" : "; conditions: " + Array(conditions).listed(most: 20))
+            + (arrays.textSettings.map { "; \($0)" } ?? "")
     }
 
     var doubts: [String] {

@@ -26,7 +26,14 @@ package struct ArrayKind: DataKind {
         }
     }
 
-    package static let relations: [ConfigurationRelation<RunConfiguration>] = ownKeys + combinations
+    package static let relations: [ConfigurationRelation<RunConfiguration>] = ownKeys + tableKeys + combinations
+
+    private static let tableKeys = TableHints.keys.map { key in
+        ConfigurationRelation<RunConfiguration>(key, ["data.source"]) {
+            $0.data.table.statedKeys.contains(key) && !matches($0)
+                ? "is for a table of text, such as a .csv file in data.source; leave it out" : nil
+        }
+    }
 
     private static let ownKeys = [
         ownKey("data.values") { !$0.values.names.isEmpty },
@@ -38,6 +45,10 @@ package struct ArrayKind: DataKind {
     ]
 
     private static let combinations: [ConfigurationRelation<RunConfiguration>] = [
+        ConfigurationRelation("data.numeric", ["data.categorical"]) { run in
+            run.data.table.numeric.first(where: run.data.table.categorical.contains)
+                .map { "has \($0.onOneLine), as data.categorical has; name it in one of them" }
+        },
         ConfigurationRelation("data.transform", ["data.calorimeter"]) {
             $0.data.transform.dividesEnergy && $0.data.calorimeter.isEmpty
                 ? "\($0.data.transform.rawValue) needs the detector's layers in data.calorimeter" : nil
@@ -104,6 +115,9 @@ package struct ArrayKind: DataKind {
             if configuration.network.readsMaps {
                 configuration.network.conditionArrays = arrays.conditionFields.map(ConditionArray.init)
             }
+            if configuration.run.defaults > 5 {
+                try configuration.network.graph?.checkOrder(of: arrays.conditionFields)
+            }
             try configuration.network.graph?.checkReads(arrays)
             if let grid, configuration.network.backbone == .rings, data.transform == .quantiles {
                 configuration.network.imageChannels = grid.reduce(1, *)
@@ -156,9 +170,10 @@ package struct ArrayKind: DataKind {
         guard case .file(let path) = data.source else {
             return ArrayData(values: data.showers.showers, conditions: [data.showers.incidentEnergies])
         }
+        try data.table.checkApply(to: path)
         return try ArrayData(
             path: path, values: data.values.names, conditions: data.conditions, layout: data.examples,
-            order: keepsEarlierWays ? .characters : .numbers)
+            order: keepsEarlierWays ? .characters : .numbers, hints: configuration.tableHints)
     }
 
     /// True for a run that a version up to 4662535 began. It keeps that version's order of files and its transform, also if it has

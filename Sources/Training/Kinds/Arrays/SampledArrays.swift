@@ -78,54 +78,6 @@ package struct SampledArrays {
 }
 
 extension ArrayKind {
-    /// Numbers, and words of classes.
-    package func conditions(typed texts: [String]) throws -> [Double] {
-        try (transform() ?? savedTransform()).conditions(named: texts)
-    }
-
-    /// The rows of a file that has the conditions under their names in the data, or without names in their order. Arrays have the
-    /// data's axes, or are flat.
-    package func conditions(inFile path: String) throws -> [[Double]] {
-        let transform = try transform() ?? savedTransform()
-        let wanted = fields(of: transform).conditions
-        let arrays = try Self.conditionArrays(wanted.map(\.name), in: path)
-        let expected =
-            arrays.valueFields.count == wanted.count ? wanted : [Field(name: "conditions", sizes: [wanted.width])]
-        for (found, own) in zip(arrays.valueFields, expected) where !wanted.isEmpty {
-            let (axes, name) = (found.sizes.filter { $0 > 1 }, own.name.onOneLine)
-            guard found.width == own.width, axes.count < 2 || axes == own.sizes.filter({ $0 > 1 }) else {
-                throw DatasetError.unusable(
-                    source: path,
-                    problem:
-                        "an example has \(name) \(found.sizes), but in the data \(own.sizes); give it those axes, after that of the examples"
-                )
-            }
-            if found.mask != nil {
-                throw DatasetError.unusable(
-                    source: path, problem: "\(name) has missing values; put numbers in their place")
-            }
-        }
-        return try transform.conditions(arrays.rows(0..<arrays.count).map(\.values), of: arrays.valueFields)
-    }
-
-    private static func conditionArrays(_ names: [String], in path: String) throws(DatasetError) -> ArrayData {
-        do {
-            return try ArrayData(path: path, values: path.hasSuffix(".npy") ? [] : names, conditions: [])
-        } catch {
-            guard case .noArray(let file, _, _) = error else { throw error }
-            // What numpy.savez calls arrays without names. A single one can hold all conditions.
-            let found = try ArrayFile.contents(of: file).arrays
-            let unnamed = found.indices.map { "arr_\($0)" }
-            guard Set(found) == Set(unnamed), [1, names.count].contains(found.count) else {
-                let given = Set(found) == Set(unnamed) ? "\(found.count) arrays" : found.listed(most: 40)
-                throw .unusable(
-                    source: path,
-                    problem: "it has \(given), but the student's conditions are \(names.listed(most: 40)); give these")
-            }
-            return try ArrayData(path: path, values: unnamed, conditions: [])
-        }
-    }
-
     /// The extension of a file of samples that is like the data's.
     package var sampleEnding: String { savedSource?.form?.ending ?? "h5" }
 }

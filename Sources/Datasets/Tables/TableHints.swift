@@ -1,0 +1,69 @@
+/// What somebody has stated about a table of text. The reader guesses the rest.
+package struct TableHints: Sendable, Hashable {
+    package enum Separator: String, Sendable, CaseIterable {
+        case auto, comma, semicolon, tab, bar, spaces
+        /// The table has a single column.
+        case absent = "none"
+
+        /// As ``TextRecords`` takes it; nil for `auto`.
+        package var byte: UInt8? {
+            switch self {
+            case .auto: nil
+            case .comma: UInt8(ascii: ",")
+            case .semicolon: UInt8(ascii: ";")
+            case .tab: UInt8(ascii: "\t")
+            case .bar: UInt8(ascii: "|")
+            case .spaces: TextRecords.blanks
+            case .absent: TextRecords.noSeparator
+            }
+        }
+
+        static func name(of byte: UInt8) -> String {
+            allCases.first { $0.byte == byte }?.rawValue ?? String(Unicode.Scalar(byte))
+        }
+    }
+
+    /// Where the names of the columns are.
+    package enum Header: Sendable, Hashable {
+        case auto, absent
+        /// Lines count from 1.
+        case line(Int)
+    }
+
+    package enum Mark: String, Sendable, CaseIterable {
+        case auto, point, comma
+
+        var stated: DecimalMark? { self == .auto ? nil : self == .point ? .point : .comma }
+    }
+
+    package var separator = Separator.auto
+    package var header = Header.auto
+    package var decimalMark = Mark.auto
+    /// The names of columns that hold classes, and of those that hold numbers, whatever their cells look like.
+    package var categorical: [String] = []
+    package var numeric: [String] = []
+    /// True for runs that a version up to 0e29875 began. They must get the rows and columns that they have learnt from.
+    package var keepsEarlierGuesses = false
+
+    package init() {}
+
+    /// What a configuration calls the hints.
+    package static let keys = ["data.separator", "data.header", "data.decimalMark", "data.categorical", "data.numeric"]
+
+    package var statedKeys: [String] {
+        let areStated: [Bool] = [
+            separator != .auto, header != .auto, decimalMark != .auto, !categorical.isEmpty, !numeric.isEmpty,
+        ]
+        return zip(Self.keys, areStated).filter(\.1).map(\.0)
+    }
+
+    /// Throws: if something is stated about a file that is no text, where it would have no effect.
+    package func checkApply(to path: String) throws(DatasetError) {
+        guard let key = statedKeys.first, let file = try ArrayFile.files(at: path).first, FileState(file) != nil,
+            ArrayFile.expectedFormat(file) != .text
+        else { return }
+        throw .unusable(
+            source: key,
+            problem: "it is for tables of text, but \(file) has names and types of its own; leave the key out")
+    }
+}

@@ -1,0 +1,134 @@
+import DMDDatasets
+import DMDFiles
+import Foundation
+import Testing
+
+/// What the reader of text guesses, how it says so, and the hints that overrule it.
+struct TextGuessTests {
+    private struct Table {
+        let fields: [Field], rows: [[Double]], doubts: String, settings: String?
+
+        var names: [String] { fields.map(\.name) }
+
+        /// 60 rows below `top`, in which each column repeats its cells.
+        init(
+            _ top: String?, _ columns: [[String]], separator: String = ",",
+            _ state: (inout TableHints) -> Void = { _ in }
+        ) throws {
+            let lines = (0..<60).map { row in columns.map { $0[row % $0.count] }.joined(separator: separator) }
+            let folder = try DataFolder(["a.csv": ((top.map { [$0] } ?? []) + lines).joined(separator: "\n")])
+            defer { withExtendedLifetime(folder) {} }
+            var hints = TableHints()
+            state(&hints)
+            let data = try ArrayData(path: folder.path + "/a.csv", values: [], conditions: [], hints: hints)
+            (fields, doubts, settings) = (data.valueFields, data.doubts.joined(separator: "\n"), data.textSettings)
+            rows = try data.rows(0..<data.count).map(\.values)
+        }
+    }
+
+    private let x = (0..<60).map { "0.\(1001 + $0 * 370 % 8000)" }, y = (0..<60).map { "1.\(1001 + $0 * 530 % 8000)" }
+    private let sex = ["f", "m"]
+
+    @Test(
+        "Words are not cut at the signs in them, alone or beside others",
+        arguments: [
+            ["Grade 1", "Grade 2", "Grade 3"], ["18 to 24", "25 to 34", "35 to 44"], ["C;Go", "R", "R;Go;C"],
+            ["Action|Comedy", "Action|Drama", "Drama|War"], ["Los Angeles", "New York", "Paris"],
+        ])
+    func separators(words: [String]) throws {
+        for (title, separator) in [("", ","), ("", "\t"), ("Survey of 2024\n", ",")] {
+            let table = try Table("\(title)sex\(separator)own answer", [sex, words], separator: separator)
+            #expect(table.names == ["sex", "own answer"] && table.fields.map(\.words) == [sex, words])
+            #expect(table.rows.count == 60)
+        }
+        #expect(try Table("answer", [words]).fields.map(\.words) == [words])
+        let bare = try Table(nil, [sex, words])
+        #expect(
+            bare.fields.map(\.words) == [sex, words] && bare.rows.count == 60 && bare.doubts.contains("data.header"))
+    }
+
+    @Test("If two separators fit, that of the extension wins with a note, unless one is stated")
+    func rivalSeparators() throws {
+        let columns = [sex, ["p;q", "r;s", "p;s"]]
+        let (guessed, stated) = (try Table("a,b;c", columns), try Table("a,b;c", columns) { $0.separator = .semicolon })
+        #expect(guessed.names == ["a", "b;c"] && guessed.doubts.contains("semicolon fits too"))
+        #expect(stated.names == ["a,b", "c"] && stated.doubts.isEmpty)
+        #expect(guessed.settings == "read with data.separator comma, data.header 1, data.decimalMark point")
+    }
+
+    @Test("Numbers are names if their line is unlike the rows")
+    func numbersAsNames() throws {
+        let countries = (0..<60).map { "land \($0 / 3)" }
+        for (top, columns) in [
+            ("400,410,420", [x, y, x]), ("0,1,label", [x, y, sex]), ("country,2019,2020", [countries, x, y]),
+            ("401.5,433.1", [x, y]),
+        ] {
+            let table = try Table(top, columns)
+            #expect(table.names.joined(separator: ",") == top && table.rows.count == 60)
+            #expect(table.doubts.contains("set data.header to none"))
+            #expect(try Table(top, columns) { $0.header = .absent }.rows.count == 61)
+            #expect(try Table(nil, columns).rows.count == 60)
+        }
+        let stated = try Table("a title\n0.5,1.5", [x, y]) { $0.header = .line(2) }
+        #expect(stated.names == ["0.5", "1.5"] && stated.rows.count == 60 && stated.doubts.isEmpty)
+        #expect { try Table("a,b", [x, y]) { $0.header = .line(99) } } throws: {
+            "\($0)".contains("correct data.header")
+        }
+        #expect(try Table(",,x", [sex, y, x]).names == ["x"])
+    }
+
+    @Test(
+        "Codes and classes that look like numbers keep their spelling, with a note",
+        arguments: [
+            ["02116", "00501", "10001"], ["3+", "0", "1", "2"], ["1.1", "1.10", "1.2"], ["20210314", "20211201"],
+            ["none", "missing"],
+        ])
+    func classes(words: [String]) throws {
+        for other in [x, ["a", "b", "c", "d", "e"]] {
+            let table = try Table("code,x", [words, other])
+            #expect(table.fields[0].words == words.sorted() && table.rows.count == 60)
+            #expect(table.doubts.contains("column code: taken for classes"))
+        }
+    }
+
+    @Test("Hints decide about classes and the decimal mark")
+    func hints() throws {
+        let padded = (100..<160).map { "0\($0)" }
+        #expect(try Table("n,x", [padded, x]).doubts.contains("left out the column `n`: it has codes"))
+        #expect(try Table("n,x", [padded, x]) { $0.numeric = ["n"] }.rows[1][0] == 101)
+        #expect(try Table("n,x", [padded, x]) { $0.categorical = ["n"] }.fields[0].words == padded)
+        #expect { try Table("n,x", [y, x]) { $0.categorical = ["m"] } } throws: { "\($0)".contains("no column `m`") }
+        for (mark, row) in [(TableHints.Mark.comma, [1.5, 2250]), (.point, [1500, 2.25])] {
+            #expect(try Table("a;b", [["1,500"], ["2.250"]], separator: ";") { $0.decimalMark = mark }.rows[0] == row)
+        }
+    }
+
+    @Test("No row is dropped without a note")
+    func droppedRows() throws {
+        #expect(try Table("tag,x", [["# of hits", "b"], x]).rows.count == 60)
+        #expect(try Table("0,1,2", [["0", "1"], ["1", "2", "0"], ["2", "0", "1", "1", "1"]]).rows.count == 60)
+        #expect(try Table("tag,x", [["# b", "b"], x]).doubts.contains("rows with # (30)"))
+        #expect(try Table("a,b", [["", "1", "2"], ["", "3", "4"]]).doubts.contains("only empty cells (20)"))
+        #expect(try Table("a", [["\"\"", "1", "2"]]).doubts.contains("only empty cells (20)"))
+    }
+
+    @Test("Vectors of Geant4 are arrays if they have one length")
+    func vectors() throws {
+        let top =
+            "#separator 44\n#vector_separator 59\n#column double[] cells\n#column vector<int> hits\n#column double E"
+        let table = try Table(top, [["1;2.5;3", "4;5;6"], ["1", "", "1;2"], ["7", "8"]])
+        #expect(table.fields.map(\.sizes) == [[3], []] && table.rows.suffix(2) == [[1, 2.5, 3, 7], [4, 5, 6, 8]])
+        #expect(table.doubts.contains("`hits`: it holds lists of different lengths"))
+    }
+
+    @Test("A run of an earlier version gets the rows and columns that it has learnt from")
+    func earlierGuesses() throws {
+        func earlier(_ top: String, _ columns: [[String]]) throws -> Table {
+            try Table(top, columns) { $0.keepsEarlierGuesses = true }
+        }
+        #expect(try earlier("400,410,420", [x, y, x]).rows[0] == [400, 410, 420])
+        #expect(try earlier("code,x", [["007", "010"], x]).rows[0][0] == 7)
+        #expect(try earlier("sex,grade", [sex, ["Grade 1", "Grade 2"]]).names == ["sex,grade"])
+        #expect(try earlier("tag,x", [["# of hits", "b"], x]).rows.count == 30)
+    }
+}
