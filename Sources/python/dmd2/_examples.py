@@ -1,0 +1,142 @@
+"""Reads data that are in memory: arrays, tensors, tables and data sets."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+import numpy as np
+
+from ._arrays import array_names, as_array
+from ._codings import Unlearnable, coding_of_array, coding_of_column
+from ._form import Field, Form, by_name, in_order
+from ._messages import BAD_DATA, Error, listed, warn
+from ._types import Array, Data
+from ._values import to_json
+
+
+@dataclass
+class Examples:
+    """Data as `dmd2` gets them, and the form that leads back."""
+
+    form: Form
+    arrays: dict[str, Array] = field(default_factory=dict)
+    # Arguments of the model that are the same for all examples.
+    constants: dict[str, Data] = field(default_factory=dict)
+
+    def add(self, own: Field, values: Data) -> None:
+        self.form.fields.append(own)
+        self.arrays[own.name] = own.coding.encode(values, own.name)
+
+    @property
+    def value_names(self) -> list[str]:
+        return [name for name in self.arrays if name not in self.form.conditions]
+
+    def inputs(self, count: int) -> list[Array]:
+        """The first examples as a model gets them, and then their conditions."""
+        values = [self.arrays[name][:count] for name in self.value_names]
+        if len({array.shape for array in values}) > 1:
+            raise Error(f"{listed(self.value_names)} have different sizes; give the one array that the model denoises")
+        x = values[0] if len(values) == 1 and self.form.container != "frame" else np.stack(values, 1)
+        return [x, *(self.arrays[name][:count] for name in self.form.conditions)]
+
+
+def read_examples(data: Data, conditions: Data, arguments: Sequence[str] = (), has_model: bool = False) -> Examples:
+    """Conditions without names are called like the model's `arguments`."""
+    if hasattr(data, "to_pandas") and (hasattr(data, "column_names") or hasattr(data, "columns")):
+        try:
+            data = data.to_pandas()
+        except ImportError as failure:
+            raise Error(f"a {type(data).__name__} is read through pandas and pyarrow; install them") from failure
+    if isinstance(data, Mapping) or hasattr(data, "columns") and hasattr(data, "items"):
+        examples = _of_table(data, column_labels(conditions), has_model)
+    else:
+        values, *others = _parts(data)
+        if others and conditions is not None:
+            raise Error("the items of the data set have conditions already; leave the others out, or give arrays")
+        examples = _of_array(values, named_conditions(others or conditions, arguments), has_model)
+    if not examples.value_names or 0 in map(len, examples.arrays.values()):
+        raise Error("the data have nothing to learn: no rows, or no usable column that is not a condition", BAD_DATA)
+    return examples
+
+
+def column_labels(conditions: Data) -> list[Data]:
+    """The conditions of a table or a file."""
+    if conditions is None:
+        return []
+    return list(conditions) if isinstance(conditions, Iterable) and not isinstance(conditions, str) else [conditions]
+
+
+def named_conditions(conditions: Data, arguments: Sequence[str]) -> dict[str, Data]:
+    """Conditions without names get those of the `arguments`, or numbers if these are too few."""
+    if (named := by_name(conditions)) is not None:
+        return {str(name): part for name, part in named.items()}
+    parts = in_order(conditions)
+    are_named = len(arguments) >= len(parts) and "values" not in arguments
+    return {arguments[n] if are_named else f"condition{n}": part for n, part in enumerate(parts)}
+
+
+def is_constant(value: Data) -> bool:
+    return value is None or isinstance(value, (bool, int, float, str))
+
+
+def _parts(data: Data) -> list[Data]:
+    """The examples, and the further parts of a data set's items."""
+    kind, sets = type(data).__name__, sys.modules.get("torch.utils.data")
+    if sets and isinstance(data, sets.DataLoader):
+        raise Error("a DataLoader may shuffle, repeat or drop examples; give loader.dataset, or all as one tensor")
+    if not hasattr(data, "__array__") and not (hasattr(data, "__len__") and hasattr(data, "__getitem__")):
+        raise Error(f"the data are a {kind}; give an array, a tensor, a data frame, a Dataset with a length or a path")
+    if sets and isinstance(data, sets.Dataset):
+        if isinstance(data, sets.IterableDataset):
+            raise Error(f"a {kind} is a stream; give its examples as one tensor: torch.stack(list(data))")
+        data = [data[number] for number in range(len(data))]
+        if data and isinstance(data[0], (tuple, list)) and np.ndim(data[0][0]):
+            return [as_array(part, f"the {kind}") for part in zip(*data, strict=True)]
+    if isinstance(data, tuple) and len(data) < 4:
+        raise Error("the data are a tuple; give the examples alone, and the other arrays as conditions=(...)")
+    if isinstance(data, (list, tuple)) and data and isinstance(data[0], Mapping):
+        raise Error(f"the items of the {kind} are dictionaries; give a data frame, or the examples as one tensor")
+    return [data if hasattr(data, "iloc") else as_array(data, "data")]
+
+
+def _of_array(values: Data, conditions: dict[str, Data], has_model: bool) -> Examples:
+    if "values" in conditions:
+        raise Error("`values` is the name of the examples; give the condition another")
+    constants = {name: part for name, part in conditions.items() if is_constant(part)}
+    parts = {"values": values} | {name: part for name, part in conditions.items() if name not in constants}
+    names = array_names(parts)
+    examples = Examples(Form("array", conditions=names[1:]), constants=constants)
+    for name, (label, part) in zip(names, parts.items(), strict=True):
+        examples.add(Field(name, label, coding_of_array(part, name, has_model)), part)
+    return examples
+
+
+def _of_table(table: Data, conditions: list[Data], has_model: bool) -> Examples:
+    labels, is_frame = list(table), not isinstance(table, Mapping)
+    names = array_names(labels)
+    form = Form("frame" if is_frame else "dictionary")
+    for condition in conditions:
+        found = [name for name, label in zip(names, labels, strict=True) if str(label) == str(condition)]
+        if len(found) != 1 or found[0] in form.conditions:
+            raise Error(
+                f"the conditions of a table are the names of its columns, each once: {listed(labels)}; "
+                f"not {str(condition)[:40]}"
+            )
+        form.conditions += found
+    if is_frame:
+        form.level_names = list(map(to_json, table.columns.names))
+        if levels := [name for name in table.index.names if name is not None]:
+            warn(f"left out the index {listed(levels)}; reset_index() makes it a column")
+    examples = Examples(form)
+    for name, (label, values) in zip(names, table.items(), strict=True):
+        try:
+            coding = (coding_of_column if is_frame else coding_of_array)(values, name, has_model)
+        except Unlearnable as reason:
+            if has_model or name in form.conditions:
+                raise
+            warn(f"left out: {reason}")
+        else:
+            examples.add(Field(name, to_json(label), coding), values)
+    return examples

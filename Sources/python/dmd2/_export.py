@@ -1,0 +1,210 @@
+"""Writes a PyTorch module as an ONNX file, after trying that it can be called as a denoiser."""
+
+import copy
+import itertools
+import json
+import pickle
+import random
+from collections.abc import Sequence
+from dataclasses import asdict
+from pathlib import Path
+
+import numpy as np
+
+from ._call import Call, Signature
+from ._examples import named_conditions, read_examples
+from ._graph import CALL_KEY, Graph
+from ._messages import BAD_DATA, Error, listed
+from ._types import Array, Data, Module, PathName
+
+# The model is tried on at most so many examples.
+TRIAL_COUNT = 13
+TRIAL_TIMES: list[list[float]] = [[0.5, 1.0], [0, 1]]
+DRAWS_RANDOM_NUMBERS = (
+    "the model draws random numbers, even after eval(); switch off its dropping of labels, as with "
+    "conditions={..., 'cond_drop_prob': 0.0}, pass training=self.training to dropout, or give the inner network"
+)
+
+
+def export(model: Module, path: PathName, data: Data, *conditions: Data, **named: Data) -> None:
+    """Writes a PyTorch module as the ONNX file that `teacher.weights` takes. The first examples give the sizes.
+
+    The file's inputs are the noisy examples, their times, the `conditions`, and those that are `named` like arguments
+    of `forward`. A named number, text, truth value or None is the same in each call, and is no input.
+    """
+    check_module(model)
+    signature = Signature(model)
+    if hasattr(data, "shape"):
+        data = data[:TRIAL_COUNT].to_numpy() if hasattr(data, "columns") else data[:TRIAL_COUNT]
+    parts = [part if hasattr(part, "ndim") else np.asarray(part) for part in conditions]
+    arguments = signature.order(list(named))[2:]
+    examples = read_examples(data, named_conditions(parts, arguments) | named or None, arguments, has_model=True)
+    call = signature.call(examples.form.conditions, examples.constants)
+    write_checked(model, call, examples.inputs(TRIAL_COUNT), Path(path))
+
+
+def check_module(model: Module) -> None:
+    if not hasattr(model, "named_parameters"):
+        raise Error(
+            f"the model is a {type(model).__name__}; give a torch.nn.Module that holds the weights, such as the unet "
+            "of a pipeline, or the path of an ONNX file"
+        )
+    import torch
+
+    if not hasattr(getattr(getattr(torch, "export", None), "Dim", None), "DYNAMIC"):
+        raise Error(f"PyTorch {torch.__version__} cannot export the model; install 2.7 or newer")
+
+
+def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path) -> Graph:
+    """`inputs` are some examples and their conditions. The model and PyTorch's random numbers stay as they are."""
+    import torch
+
+    with torch.random.fork_rng(devices=[]):
+        own = copy_for_export(model)
+        # In a batch as long as another axis, a time of the wrong shape would spread over that axis without an error.
+        sizes = {size for array in inputs for size in array.shape[1:]}
+        batch = next((size for size in (3, 5, 7, 11) if size not in sizes), TRIAL_COUNT)
+        arguments = trial_arguments(own, call, inputs, batches=(batch, 2))
+        uses_generator = _check_repeats(own, call, arguments)
+        try:
+            write(own, call, arguments, path)
+        except Error as failure:
+            if uses_generator:
+                raise Error(DRAWS_RANDOM_NUMBERS, BAD_DATA) from failure
+            raise
+    graph = Graph(path)
+    read = graph.read_values
+    if unread := [name for name, port in zip(call.conditions, graph.conditions, strict=True) if port not in read]:
+        raise Error(
+            f"the model does not read the condition {listed(unread)}; name the right one of "
+            f"forward({listed(Signature(model).named)}), as in conditions={{'label': y}}, with None for unused ones",
+            BAD_DATA,
+        )
+    return graph
+
+
+def frozen_parameters(model: Module, graph: Graph) -> list[str]:
+    """Those without `requires_grad` that the graph reads. If that is all of them, as in a moving average, none."""
+    read = graph.read_values
+    used = {name: weight for name, weight in model.named_parameters(remove_duplicate=False) if name in read}
+    frozen = [name for name, weight in used.items() if not weight.requires_grad]
+    return frozen if len(frozen) < len(used) else []
+
+
+def copy_for_export(model: Module) -> Module:
+    import torch
+
+    # The older weight_norm keeps tensors that cannot be copied. Each call computes them again.
+    computed = [x for part in model.modules() for x in vars(part).values() if torch.is_tensor(x) and not x.is_leaf]
+    try:
+        own = copy.deepcopy(model, {id(x): x.detach() for x in computed}).cpu().float()
+    except Exception as failure:  # of the user's code
+        inner = listed(name for name, _ in model.named_children())
+        raise Error(
+            f"the {type(model).__name__} cannot be copied ({failure}); give the inner network, such as one of {inner}"
+        ) from failure
+    own.eval()
+    return own
+
+
+def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches: Sequence[int]) -> tuple[Data, ...]:
+    """Two examples, their times and their conditions. The times have the first usual form that the model takes."""
+    import torch
+
+    def tensor(name: str, array: Array, batch: int) -> Data:
+        if array.dtype.kind not in "biuf":
+            raise Error(f"{name} has the type {array.dtype}; give the numbers that the model saw in training", BAD_DATA)
+        dtype = {"b": "bool", "f": "float32"}.get(array.dtype.kind, "int64")
+        return torch.from_numpy(np.nan_to_num(array[np.arange(batch) % len(array)].astype(dtype, order="C")))
+
+    failures: list[Exception] = []
+    for batch, axes, pair in itertools.product(batches, sorted({0, 1, inputs[0].ndim - 1}), TRIAL_TIMES):
+        x, *others = (tensor(*named, batch) for named in zip(["data", *call.conditions], inputs, strict=True))
+        arguments = (x.float(), torch.tensor((pair * batch)[:batch]).reshape(-1, *[1] * axes), *others)
+        try:
+            output = call(model, *(given.clone() for given in arguments))
+        except Exception as failure:  # of the user's code
+            failures.append(failure)
+            continue
+        if torch.is_tensor(output) and output.shape == x.shape:
+            return tuple(given[:2].clone() for given in arguments)
+        found = f"the sizes {list(output.shape)}" if torch.is_tensor(output) else f"a {type(output).__name__}"
+        cure = "give the inner network, or wrap it to return only the prediction, without a loss or a learned variance"
+        failures.append(Error(f"the model returns {found} for examples of {list(x.shape)}; {cure}", BAD_DATA))
+    if wrong_outputs := [found for found in failures if isinstance(found, Error)]:
+        raise wrong_outputs[0]
+    shapes = [[batches[0], *sizes] for sizes in (inputs[0].shape[1:], (), *(c.shape[1:] for c in inputs[1:]))]
+    # The first two trials differ in the type of the time, and either may be the model's.
+    reasons = "; with whole times: ".join(dict.fromkeys(map(str, failures[:2])))
+    raise Error(f"model(noisy, time, *conditions) fails for the sizes {listed(shapes)}: {reasons}") from failures[0]
+
+
+def write(model: Module, call: Call, arguments: tuple[Data, ...], path: Path) -> None:
+    import torch
+
+    is_adapted = bool(call.keywords or call.constants)
+    module = _adapted(model, call) if is_adapted else model
+    free = torch.export.ShapesCollection()
+    for given in arguments:
+        free[given] = {0: torch.export.Dim.DYNAMIC}
+    options = {"dynamo": True, "optimize": False, "opset_version": 23, "verbose": False}
+    try:
+        try:
+            shapes = free.dynamic_shapes(module, arguments)
+            program = torch.onnx.export(module, arguments, dynamic_shapes=shapes, **options)
+        except torch.onnx.OnnxExporterError:
+            program = torch.onnx.export(module, arguments, **options)
+    except Exception as failure:  # the exporter has no common type for them
+        cause: BaseException = failure
+        while cause.__cause__:
+            cause = cause.__cause__
+        reason = str(cause).strip().partition("\n")[0] or type(cause).__name__
+        raise Error(f"PyTorch cannot export the model: {reason}") from failure
+    program.model.metadata_props[CALL_KEY] = json.dumps(asdict(call))
+    if is_adapted:
+        _name_conditions(program.model.graph, call.conditions)
+    try:
+        program.save(path, external_data=True)
+    except OSError as failure:
+        raise Error(f"cannot write {path}: {failure.strerror}") from failure
+
+
+def _check_repeats(model: Module, call: Call, arguments: tuple[Data, ...]) -> bool:
+    """Raises if equal inputs give different outputs. Returns whether the model draws random numbers nevertheless."""
+    import torch
+
+    def states() -> bytes:
+        return pickle.dumps((torch.get_rng_state().numpy(), np.random.get_state(), random.getstate()))
+
+    def output() -> Data:
+        return call(model, *(given.clone() for given in arguments)).detach().clone()
+
+    before, first = states(), output()
+    uses_generator = states() != before
+    # The file would keep one outcome of a choice such as `random() < 0.1`. So many calls miss it once in 200 times.
+    for _ in range(50 if uses_generator else 1):
+        if not torch.allclose(output(), first, rtol=1e-5, atol=1e-7, equal_nan=True):
+            keeps_state = "two equal calls of the model differ; switch off what it counts, caches or draws at random"
+            raise Error(DRAWS_RANDOM_NUMBERS if uses_generator else keeps_state, BAD_DATA)
+    return uses_generator
+
+
+def _adapted(model: Module, call: Call) -> Module:
+    """A module that takes its inputs by position. It shares the model's tables, so the weights keep their names."""
+    import torch
+
+    class Adapter(torch.nn.Module):
+        def forward(self, *adapted: Data) -> Data:
+            return call(model, *adapted)
+
+    adapter = Adapter().eval()
+    for table in "_modules", "_parameters", "_buffers", "_non_persistent_buffers_set":
+        vars(adapter)[table] = vars(model)[table]
+    return adapter
+
+
+def _name_conditions(graph: Data, names: list[str]) -> None:
+    taken = {value.name for node in graph for value in node.outputs} | set(graph.initializers)
+    for value, name in zip(graph.inputs[2:], names, strict=True):
+        if name not in taken:
+            value.name = name

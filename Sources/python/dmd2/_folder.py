@@ -1,0 +1,112 @@
+"""The folder of a call of `distil`.
+
+    run/            the run, and in its call.json the keys with which it was begun
+    data-DIGEST/    data.npz, and in form.json how its owner had it
+    model-DIGEST/   model.onnx, whose metadata say how its module is called
+
+Inputs are named after their content. So none replaces a file, and a name tells whether a run began with them.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from ._messages import UNUSABLE_FOLDER, Error
+from ._types import PathName
+
+DIGEST_LENGTH = 16
+KEYS = {"data": "data.source", "model": "teacher.weights"}
+
+
+def recorded(run: Path, key: str) -> str:
+    """A single value of `run.yaml`, which has a line for each key. Empty if there is none."""
+    file, (section, name) = run / "run.yaml", key.split(".")
+    pattern = rf'^{section}:\n(?:  .*\n)*?  {name}: (?:"((?:\\.|[^"\\])*)"|(\S+))'
+    found = re.search(pattern, file.read_text("utf-8"), re.MULTILINE) if file.is_file() else None
+    return re.sub(r"\\(.)", r"\1", found[1] or found[2] or "") if found else ""
+
+
+def stored_input(run: Path, kind: str) -> Path | None:
+    """The folder with a run's "data" or "model", wherever both were moved. None if the run reads somebody's file."""
+    folder = Path(recorded(run, KEYS[kind])).parent
+    if not re.fullmatch(rf"{kind}-[0-9a-f]{{{DIGEST_LENGTH}}}", folder.name):
+        return None
+    return run.parent / folder.name if (run.parent / folder.name).exists() or not folder.exists() else folder
+
+
+class Folder:
+    def __init__(self, path: Path, fresh: bool) -> None:
+        self.path, self.run = path, path / "run"
+        has_run = bool(recorded(self.run, "data.source"))
+        self.continues = has_run and not fresh
+        self._added: list[tuple[str, Path]] = []
+        is_ours = has_run or any((self.run / name).exists() for name in ("choices.yaml", "journal.sqlite"))
+        if self.run.exists() and not is_ours and (self.run.is_file() or any(self.run.iterdir())):
+            raise Error(f"{self.run} is there already, and is no run of dmd2; name another folder", UNUSABLE_FOLDER)
+
+    @classmethod
+    @contextmanager
+    def opened(cls, name: PathName | None, fresh: bool) -> Iterator[Folder]:
+        """What no run has begun with is removed again, and so is such a folder that nobody named."""
+        path = Path("runs" if name is None else name).absolute()
+        if path.name == "run" and (path / "run.yaml").exists() and not (path / "run").exists():  # a Student's `run`
+            path = path.parent
+        try:
+            path.mkdir(parents=True, exist_ok=True)
+            if name is None:
+                path = Path(tempfile.mkdtemp(prefix=time.strftime("%Y-%m-%d-%H%M-"), dir=path))
+        except OSError as failure:
+            raise Error(f"cannot make {path}: {failure.strerror}; name another folder", UNUSABLE_FOLDER) from failure
+        folder = cls(path, fresh)
+        try:
+            yield folder
+        finally:
+            for kind, added in folder._added:
+                if stored_input(folder.run, kind) != added:
+                    shutil.rmtree(added)
+            if name is None and not (folder.run / "journal.sqlite").exists():
+                shutil.rmtree(path)
+
+    @contextmanager
+    def draft(self) -> Iterator[Path]:
+        """A temporary folder on the same disk."""
+        try:
+            with tempfile.TemporaryDirectory(prefix=".draft-", dir=self.path) as temporary:
+                yield Path(temporary)
+        except OSError as failure:
+            raise Error(f"cannot write to {self.path}: {failure}; name another folder", UNUSABLE_FOLDER) from failure
+
+    def keep(self, draft: Path, kind: str, digest: str) -> Path:
+        """Gives the files of a draft their lasting place, unless a run continues that began with others."""
+        place = self.path / f"{kind}-{digest[:DIGEST_LENGTH]}"
+        if self.continues and Path(recorded(self.run, KEYS[kind])).parent.name != place.name:
+            raise self.refusal("other data or conditions" if kind == "data" else "another model or other weights")
+        if not place.exists():
+            place.mkdir()
+            self._added.append((kind, place))
+        for file in draft.iterdir():
+            if not (place / file.name).exists():
+                file.rename(place / file.name)
+        return place
+
+    def refusal(self, what: str) -> Error:
+        cure = "repeat that call, name another folder, or start over with fresh=True"
+        return Error(f"the run in {self.path} began with {what}; {cure}", UNUSABLE_FOLDER)
+
+    @property
+    def first_keys(self) -> list[str]:
+        """The keys that were set by the call whose run continues."""
+        record = self.run / "call.json"
+        return json.loads(record.read_text())["keys"] if self.continues and record.exists() else []
+
+    def record_keys(self, keys: list[str]) -> None:
+        record = self.run / "call.json"
+        if not self.continues and (self.run / "run.yaml").exists() and not record.exists():
+            record.write_text(json.dumps({"keys": keys}))

@@ -1,0 +1,87 @@
+"""Runs a student in its teacher's PyTorch module. OwnNetworks.md has the formulas."""
+
+import json
+from collections.abc import Callable, Mapping
+from functools import reduce
+from typing import Any
+
+import numpy as np
+
+from ._call import Call
+from ._graph import Graph
+from ._messages import Error, listed
+from ._types import Data, Module
+
+
+def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph) -> None:
+    """A module that was built anew also needs what was not trained, such as statistics and random frequencies."""
+    import torch
+
+    def own(name: str, like: Data) -> Data:
+        found = reduce(lambda part, key: getattr(part, key, None), name.split("."), model)
+        return found if torch.is_tensor(found) and found.shape == like.shape else None
+
+    for name, weight in trained.items():
+        if own(name, weight) is None:
+            raise Error(f"the model has no {name} of {list(weight.shape)}; give the module that was distilled")
+    kept = {name: torch.tensor(tensor) for name, tensor in teacher.tensors() if name not in trained}
+    with torch.inference_mode():
+        for name, weight in (*kept.items(), *trained.items()):
+            if (target := own(name, weight)) is not None and not torch.equal(target.to(weight), weight):
+                target.copy_(weight)
+    model.eval()
+
+
+def sampler(model: Module, call: Call, metadata: Mapping[str, str]) -> Callable[..., Data]:
+    import torch
+
+    steps, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
+    time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
+    waves = json.loads(metadata["student.waves"])
+
+    def draw(*inputs: Data, **named: Data) -> Data:
+        noises, given = inputs[: len(steps)], inputs[len(steps) :]
+        if len(noises) < len(steps) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
+            raise Error(f"give a torch.Tensor of noise for each call ({len(steps)}), and then the conditions")
+        rest = call.conditions[len(given) :]
+        if len(given) > len(call.conditions) or named.keys() != set(rest):
+            raise Error(f"after the noise, give the conditions that the student has learnt: {listed(call.conditions)}")
+        conditions = [_like_in_training(part, noises[0]) for part in (*given, *(named[name] for name in rest))]
+        y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
+        y = y + sum(_wave(wave, noises[0], steps[0]["noise"]) for wave in waves)
+        for c, noise in zip(steps, noises, strict=True):
+            x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
+            output = call(model, c["input"] * x, times, *(part.clone() for part in conditions))
+            y = (c["baseline"] * guess + c["skip"] * x + c["output"] * output).clamp(c["least"], c["most"])
+        return y
+
+    return draw
+
+
+def _like_in_training(condition: Data, noise: Data) -> Data:
+    import torch
+
+    tensor = condition if torch.is_tensor(condition) else torch.tensor(np.asarray(condition))
+    dtype = noise.dtype if tensor.is_floating_point() else torch.bool if tensor.dtype == torch.bool else torch.long
+    return tensor.to(noise.device, dtype)
+
+
+def _guess(baseline: Mapping[str, Any], conditions: Data) -> Data:
+    import torch
+
+    known = torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
+    grid, channels = baseline["grid"], []
+    for c in baseline["channels"]:
+        source = known.as_strided((len(known), 1, *c["sizes"]), (known.shape[1], 1, *c["strides"]), c["first"])
+        resized = torch.nn.functional.interpolate(source, grid, mode=["linear", "bilinear", "trilinear"][len(grid) - 1])
+        channels.append(c["factor"] * resized[:, 0] + c["offset"])
+    return torch.stack(channels, -1 if baseline["channelsLast"] else 1)
+
+
+def _wave(wave: Mapping[str, Any], noise: Data, sigma: float) -> Data:
+    shape = np.ones(())
+    for frequency, size in zip(wave["frequencies"], noise.shape[1:], strict=False):
+        shape = np.multiply.outer(shape, np.cos(np.pi * frequency * (np.arange(size) + 0.5) / size))
+    direction = noise.new_tensor(shape.ravel() / np.linalg.norm(shape))
+    gain = float(np.hypot(wave["deviation"], sigma)) - sigma
+    return (wave["mean"] + gain * noise.reshape(len(noise), -1) @ direction).outer(direction).reshape_as(noise)

@@ -1,0 +1,155 @@
+"""What a run has made."""
+
+import json
+import numbers
+import secrets
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from ._arrays import plain, save
+from ._call import Call, Signature
+from ._earlier import earlier_source
+from ._folder import recorded, stored_input
+from ._form import Form, by_name
+from ._graph import Graph
+from ._messages import BAD_DATA, Error, listed, warn
+from ._programs import command
+from ._sampler import load_weights, sampler
+from ._types import Data, Module, PathName
+
+
+class _UnstatedSeed(int):
+    """Tells the default from a 0 that somebody has asked for."""
+
+
+# The networks of published models, which read captions.
+PUBLISHED = ("stableDiffusion", "transformer2d")
+UNSTATED_SEED = _UnstatedSeed(0)
+# The runs that have drawn with it in this process, and whether it was their teacher.
+_drawn: set[tuple[Path, bool]] = set()
+
+
+class Student:
+    """The result of `distil`. `Student(folder)` opens it again, or any other run. Commands take its `run`."""
+
+    def __init__(self, folder: PathName) -> None:
+        place = Path(folder).absolute()
+        if not place.is_dir():
+            raise Error(f"{folder} is not a folder; name that of a run")
+        self.run = place / "run" if (place / "run").is_dir() else place
+
+    def __repr__(self) -> str:
+        return f"dmd2.Student({str(self.run)!r})"
+
+    @property
+    def evaluation(self) -> dict[str, Any]:
+        """Student and teacher against held-out data. `report.html` in `run` shows the same."""
+        if (found := self._json("evaluation.json")) is None:
+            raise Error(f"{self.run} has no evaluation yet; repeat the call that began the run, and let it end")
+        return found
+
+    def sample(
+        self,
+        count: int | None = None,
+        conditions: Data = None,
+        *,
+        seed: int | None = UNSTATED_SEED,
+        teacher: bool = False,
+    ) -> Data:
+        """Examples in the form of the data, with their types, names, categories and masks.
+
+        A tensor comes back as an array, and the columns or arrays of a file as a dictionary. Pictures are an array of
+        [count, height, width, channels], without the last axis if they are grey, in the units of their files.
+
+        conditions  have a row for each example, or one for all, and come in the order of `distil` or by name. By
+                    default they are those of some of the data. Those of pictures are classes or captions
+        seed        the same one gives the same examples, and so does the default. None draws new ones in each call
+        """
+        if count is not None and not (isinstance(count, numbers.Integral) and 1 <= count <= 10_000_000):
+            raise Error("count is a whole number from 1 to 10,000,000; give conditions as sample(conditions=...)")
+        if seed is not None and not (isinstance(seed, numbers.Integral) and 0 <= seed < 2**64):
+            raise Error(f"the seed is a whole number from 0, or None for new examples in each call, not {seed!r}")
+        form = self._form()
+        with tempfile.TemporaryDirectory() as temporary:
+            output = Path(temporary, "samples.npz")
+            options = [f"--seed={secrets.randbits(63) if seed is None else seed}", *["--teacher"] * teacher]
+            if conditions is not None and (self.run / "latents/transform.json").exists():
+                file = save(form.condition_arrays(conditions), Path(temporary, "conditions.npz"))
+                options.append(f"--conditions={file}")
+            elif conditions is not None:
+                named = by_name(conditions)
+                given = plain(list(named.values()) if named else conditions, "conditions").ravel().tolist()
+                options += self._picture_options(given)
+                count = count or len(given)
+            if count is not None:
+                options.append(f"--examples={count}")
+            command("sample", self.run, f"--output={output}", *options)
+            with np.load(output) as arrays:
+                samples = form.samples(dict(arrays))
+        if seed is UNSTATED_SEED:
+            if (self.run, teacher) in _drawn:
+                warn("this call repeats the noise of an earlier one; give seed=None for new examples, or state a seed")
+            _drawn.add((self.run, teacher))
+        return samples
+
+    def save(self, path: PathName) -> None:
+        """Writes `.onnx` (from noise and conditions to examples), `.safetensors`, or without a model of yours `.c`."""
+        command("checkpoint", "export", self.run, "--role=student", f"--output={path}")
+
+    def load_into(self, model: Module) -> Callable[..., Data]:
+        """Replaces the teacher's weights in `model` by the student's, and returns its sampler.
+
+        That takes standard normal noise for each call, then the conditions, in the order of `distil` or by name.
+            samples = student.load_into(model)(torch.randn_like(x), labels)
+        """
+        from safetensors import safe_open
+
+        if not recorded(self.run, "teacher.weights").lower().endswith(".onnx"):
+            raise Error("this student is not of a PyTorch module; use sample, or save('student.onnx')")
+        with tempfile.TemporaryDirectory() as temporary:
+            self.save(path := Path(temporary, "student.safetensors"))
+            with safe_open(path, "pt") as file:
+                weights, metadata = {name: file.get_tensor(name) for name in file.keys()}, file.metadata()
+        graph = Graph(self.run / "network.onnx")
+        load_weights(model, weights, graph)
+        return sampler(model, self._call(model, graph), metadata)
+
+    def _call(self, model: Module, graph: Graph) -> Call:
+        """The teacher's own file tells it. The run's copy has no metadata, so without that file only names do."""
+        stored = stored_input(self.run, "model")
+        teacher = stored / "model.onnx" if stored else Path(recorded(self.run, "teacher.weights"))
+        if teacher.exists() and (own := Graph(teacher)).conditions == graph.conditions:
+            return own.call
+        if not graph.is_adapted:
+            return graph.call
+        warn(f"{teacher} is gone, so the model's constant arguments get their defaults; restore it if you gave some")
+        return Signature(model).call(graph.conditions, {})
+
+    def _json(self, name: str) -> Data:
+        return json.loads((self.run / name).read_bytes()) if (self.run / name).exists() else None
+
+    def _form(self) -> Form:
+        if stored := stored_input(self.run, "data"):
+            if (stored / "form.json").exists():
+                return Form.read(stored / "form.json")
+            warn(f"{stored / 'form.json'} is gone, so samples lack the data's types; keep it beside the run")
+        if (source := earlier_source(self.run)) and source.suffix == ".csv" and source.exists():
+            return Form("frame")
+        table = (self._json("latents/source.json") or {}).get("form") or {}
+        return Form("dictionary" if "values" in table.get("columns", []) else "array")
+
+    def _picture_options(self, conditions: list[Data]) -> list[str]:
+        """Classes are given by their names or their numbers."""
+        if recorded(self.run, "network.textChannels") != "0" or recorded(self.run, "network.type") in PUBLISHED:
+            return [f"--prompt={caption}" for caption in conditions]
+        names = self._json("classes.json") or []
+        labels = [names.index(str(given)) if str(given) in names else given for given in conditions]
+        are_numbered = any(name.isdigit() for name in names)
+        for given, label in zip(conditions, labels, strict=True):
+            if not isinstance(label, int) or are_numbered and str(given) not in names:
+                raise Error(f"{given!r} is not a class; the pictures have {listed(names or ['numbers'])}", BAD_DATA)
+        return [f"--labels={','.join(map(str, labels))}"]
