@@ -118,7 +118,9 @@ struct TextSample {
             && (named.count > 2 || rows.contains { Int($0.cells[numeric.last ?? 0]) == nil })
         guard numeric.contains(where: { names[$0].content == .word }) || counts || numeric.isEmpty else { return nil }
         let areWords = numeric.allSatisfy { names[$0].content != .number }
-        return (areWords ? 2 : 0) + (Set(texts).count == texts.count ? 1 : 0)
+        // A line with a cell too few may be a title, unless the first column can be R's names of the rows.
+        let isComplete = keepsEarlierGuesses || fits(record) || varietyOfFirstColumn == 1
+        return (areWords ? 2 : 0) + (isComplete && Set(texts).count == texts.count ? 1 : 0)
     }
 
     /// True for a record that looks like a row, but not like those below it, such as `region,2019,2020` or `400,410,420`.
