@@ -112,6 +112,8 @@ package enum ShippedWeights: String, Sendable, CaseIterable {
     /// The networks of `configs/emoji.yaml`.
     case emojiTeacher = "emoji-teacher"
     case emojiStudent = "emoji-student"
+    /// ``ResNet18``.
+    case resnet18
 
     /// The path where the file should be. The file is missing if somebody copied a program without its folder.
     package var path: String {
