@@ -91,6 +91,7 @@ let package = Package(
         cLibrary("Linux"),
         cLibrary("Malloc"),
         cLibrary("PJRT"),
+        cLibrary("XGBoost"),
         // Level 1
         module("Devices", ["CDMDPJRT"], plainSettings),
         module("Kernels", ["DMDDevices", "CDMDOpenBLAS", "CDMDOneDNN", "CDMDOpenMP", "CDMDVector"], hotSettings),
@@ -109,7 +110,7 @@ let package = Package(
         // Level 3
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
-        module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
+        module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "CDMDXGBoost"], hotSettings),
         module("ONNX", ["DMDTensors", "DMDKernels", "DMDFiles"]),
         // Level 4
         module(

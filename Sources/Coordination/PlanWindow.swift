@@ -33,16 +33,18 @@ package struct StageDeclaration: Codable, Equatable, Sendable {
     /// each image once in every epoch. 0: the stage uses no images.
     package var batch: Int
     package var epochSamples: Int
+    /// Nil from workers of versions up to 0e29875.
+    package var noun: ExampleNoun?
 
     package init(
         name: String, index: Int, count: Int, goal: Goal, startStep: Int = 0, startStudentUpdates: Int? = nil,
         checkpointInterval: Int, maximumStallShare: Double = 0, windowSteps: Int, stopAfter: Int? = nil, batch: Int = 0,
-        epochSamples: Int = 0
+        epochSamples: Int = 0, noun: ExampleNoun? = nil
     ) {
         (self.name, self.index, self.count, self.goal) = (name, index, count, goal)
         (self.startStep, self.startStudentUpdates, self.stopAfter) = (startStep, startStudentUpdates, stopAfter)
         (self.checkpointInterval, self.maximumStallShare) = (checkpointInterval, maximumStallShare)
-        (self.windowSteps, self.batch, self.epochSamples) = (windowSteps, batch, epochSamples)
+        (self.windowSteps, self.batch, self.epochSamples, self.noun) = (windowSteps, batch, epochSamples, noun)
     }
 }
 

@@ -313,6 +313,7 @@ package struct RunProgress: Sendable {
     package func describe(in status: inout RunStatus) {
         guard let scheduler else { return }
         status.stage = scheduler.declaration.name
+        status.noun = scheduler.declaration.noun
         status.stageIndex = scheduler.declaration.index
         status.stageCount = scheduler.declaration.count
         status.step = step

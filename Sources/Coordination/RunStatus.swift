@@ -108,6 +108,8 @@ package struct RunStatus: Codable, Equatable, Sendable {
     @OrNull package var pendingRatio: PendingRatio?
     /// Images of the stage consumed per second by all ranks; 0 as long as that is unknown.
     package var imagesPerSecond: Double
+    /// What those images are, such as rows; nil if unknown.
+    package var noun: ExampleNoun?
     /// Time to the end of the stage at the current speed, seconds; nil if unknown.
     @OrNull package var etaSeconds: Double?
     /// The latest value of every metric of the stage.
@@ -131,7 +133,7 @@ package struct RunStatus: Codable, Equatable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case schemaVersion, run, state, pid, stage, stageIndex, stageCount, step, totalSteps, studentUpdates
         case criticUpdates, ratio, pendingRatio, imagesPerSecond, etaSeconds, losses, health, ranks, checkpoint
-        case checkpointProblem, restarts, goodput, message, slowRank, transport
+        case checkpointProblem, restarts, goodput, message, slowRank, transport, noun
         case launchNumber = "generation"
     }
 

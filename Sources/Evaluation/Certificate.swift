@@ -1,7 +1,8 @@
 import DMDFiles
 import Foundation
 
-/// Says whether generated examples have the same distribution as the data, and if not, where they differ.
+/// Compares the observables of generated examples with those of the data. A student may have learnt just these, so this is only a
+/// part of the ``Verdict``.
 package struct Certificate: Codable, Sendable, Equatable {
     /// How well a classifier tells generated examples from real ones.
     package struct Separability: Codable, Sendable, Equatable {
@@ -46,13 +47,13 @@ package struct Certificate: Codable, Sendable, Equatable {
     package let observables: [Observable]
     package let groups: [Group]
     /// Where the distributions differ by more than chance, in words. The largest difference comes first.
-    package let differences: [String]
+    package private(set) var differences: [String]
     /// True if nothing was found that chance cannot explain.
-    package let passes: Bool
+    package private(set) var passes: Bool
     /// False if it passes with so few examples that a poor student could too. Files of earlier versions lack it.
-    package let conclusive: Bool?
+    package private(set) var conclusive: Bool?
 
-    private static let mostConclusiveAUC = 0.6
+    static let mostConclusiveAUC = 0.6
 
     init(
         separability: Separability, noiseFloor: Separability, observables: [Observable], groups: [Group],
@@ -76,35 +77,11 @@ package struct Certificate: Codable, Sendable, Equatable {
             differences: differences + further)
     }
 
-    /// What would bring a student that is easily told from the data nearer to them; nil for others.
-    package func advice(besideTeacher teacher: Certificate?) -> String? {
-        guard let teacher = teacher?.separability, separability.lowest > Self.mostConclusiveAUC else { return nil }
-        if teacher.lowest > 0.9 {
-            return
-                "The teacher itself is far from the data: train it longer, or check a given one's prediction and schedule."
-        }
-        return separability.lowest > teacher.highest
-            ? "The teacher is nearer to the data: give the student more time, or more calls."
-            : "The teacher is not clearly nearer to the data: more time can help the student, and so can a better teacher."
-    }
-
-    /// The verdict, and then the differences. `noun` is what an example is called, such as "image".
-    package func findings(on noun: String) -> [String] {
-        if passes {
-            return [
-                separability.highest <= Self.mostConclusiveAUC
-                    ? "No test distinguishes the student's \(noun)s from real ones."
-                    : String(
-                        format:
-                            "Too few real \(noun)s are held out to judge the student: its AUC is between %.2f and %.2f.",
-                        separability.lowest, separability.highest)
-            ]
-        }
-        return [
-            String(
-                format: "A classifier tells the student's \(noun)s from real ones with AUC %.2f (chance: 0.5).",
-                separability.auc)
-        ] + differences
+    /// Lets a verdict decide that has all findings of this certificate.
+    package mutating func follow(_ verdict: Verdict) {
+        differences += verdict.differences.filter { !differences.contains($0) }
+        passes = verdict.passes
+        conclusive = !passes || max(verdict.highest, verdict.detectableAUC) <= Self.mostConclusiveAUC
     }
 }
 
@@ -287,6 +264,11 @@ extension ObservableComparison {
             let (low, high) = short[0] == short[1] ? ("\(ends[0])", "\(ends[1])") : (short[0], short[1])
             return "is hardly ever between \(low) and \(high), where \(share)% of the real ones are"
         }
+        return change
+    }
+
+    /// The same without the observable's units.
+    var change: String {
         if abs(shift) > 0.02 && abs(shift) > abs(spread - 1) {
             return "is too \(shift > 0 ? "high" : "low") by \(NumberText.figure(abs(shift))) standard deviations"
         }

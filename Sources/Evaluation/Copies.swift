@@ -28,12 +28,19 @@ package struct Copies: Codable, Sendable, Equatable {
         areFound = share > noiseFloor + 0.02 + 3 * variance.squareRoot()
     }
 
+    /// Their place among the differences of a ``Verdict``; empty unless copies are found.
+    package var differences: [String] {
+        areFound
+            ? ["about \(Int((100 * (share - noiseFloor)).rounded()))% of the samples are copies of training examples"]
+            : []
+    }
+
     /// The verdict on the examples of the student or the teacher.
     package func finding(on generator: String) -> String {
         let shares = [share, noiseFloor].map { "\(Int((100 * $0).rounded()))%" }
         return
             "The \(generator) \(areFound ? "copies" : "does not copy") training examples: \(shares[0]) of its examples lie next to "
-            + "one of \(NumberText.count(compared)), and \(shares[1]) of held-out ones do."
+            + "one of \(NumberText.count(compared)), and \(shares[1]) of other real ones do."
     }
 }
 
@@ -42,20 +49,25 @@ package struct NearestExamples {
     private let examples: Tensor
     /// Mean squared differences. The second is that of another example, not of a duplicate of the first.
     private var nearest: [(first: Float, second: Float)]
+    /// The place of the nearest among all that were added.
+    package private(set) var places: [Int]
     fileprivate private(set) var compared = 0
 
     /// Shape: `[N, numbers]`.
     package init(to examples: Tensor) {
         self.examples = examples
         nearest = Array(repeating: (.infinity, .infinity), count: examples.shape[0])
+        places = nearest.map { _ in 0 }
     }
 
     /// Shape: `[M, numbers]`.
     package mutating func add(training: Tensor) {
-        compared += training.shape[0]
+        defer { compared += training.shape[0] }
         for (index, distances) in OwnPictures.distances(made: examples, pictures: training).enumerated() {
             var (first, second) = nearest[index]
-            for distance in distances where distance < second && abs(distance - first) > 1e-3 * distance + 1e-7 {
+            for (place, distance) in distances.enumerated()
+            where distance < second && abs(distance - first) > 1e-3 * distance + 1e-7 {
+                if distance < first { places[index] = compared + place }
                 (first, second) = (min(first, distance), max(first, distance))
             }
             nearest[index] = (first, second)

@@ -46,30 +46,6 @@ package enum TwoSampleClassifier {
         return rows.indices.sorted { places[$0] < places[$1] }.map { rows[$0] }
     }
 
-    /// Brings every column to a mean of 0 and a deviation of 1.
-    private struct Standardisation {
-        private let means: [Float], factors: [Float]
-
-        init(_ rows: [[Float]]) {
-            let columns = rows[0].indices
-            let means = columns.map { column in
-                Float(rows.reduce(0) { $0 + Double($1[column]) } / Double(rows.count))
-            }
-            factors = columns.map { column in
-                let squares = rows.reduce(0.0) { sum, row in
-                    let difference = Double(row[column]) - Double(means[column])
-                    return sum + difference * difference
-                }
-                return squares > 0 ? Float((Double(rows.count) / squares).squareRoot()) : 0
-            }
-            self.means = means
-        }
-
-        func callAsFunction(_ row: [Float]) -> [Float] {
-            row.indices.map { min(10, max(-10, (row[$0] - means[$0]) * factors[$0])) }
-        }
-    }
-
     /// Two hidden layers, trained to name the set of a row.
     private struct Network {
         private let layers: [LinearLayer]
@@ -116,7 +92,6 @@ package enum TwoSampleClassifier {
 /// The area under the ROC curve: the probability that a positive has a higher score than a negative.
 struct ROCArea {
     let value: Double
-    /// Formula: Hanley and McNeil 1982, equation 2.
     let variance: Double
 
     init(negatives: [Float], positives: [Float]) {
@@ -128,12 +103,16 @@ struct ROCArea {
             // Equal scores count half.
             sum += Double(below + notAbove) / 2
         }
-        let (m, n) = (Double(positives.count), Double(negatives.count))
-        let area = sum / (m * n)
-        let square = area * area
-        value = area
-        variance =
-            (area * (1 - area) + (m - 1) * (area / (2 - area) - square)
-                + (n - 1) * (2 * square / (1 + area) - square)) / (m * n)
+        value = sum / (Double(positives.count) * Double(negatives.count))
+        variance = Self.variance(of: value, positives.count, negatives.count)
+    }
+
+    /// Formula: Hanley and McNeil 1982, equation 2.
+    static func variance(of area: Double, _ positives: Int, _ negatives: Int) -> Double {
+        let (m, n, square) = (Double(positives), Double(negatives), area * area)
+        let terms: [Double] = [
+            area * (1 - area), (m - 1) * (area / (2 - area) - square), (n - 1) * (2 * square / (1 + area) - square),
+        ]
+        return max(0, terms.reduce(0, +)) / (m * n)
     }
 }

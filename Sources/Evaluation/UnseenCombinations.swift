@@ -45,7 +45,7 @@ package struct UnseenCombinations {
         let found = pairs.compactMap { pair -> (count: Int, text: String)? in
             let misses = Self.combinations(generated, pair.first, pair.second).filter { !pair.seen.contains($0) }
             let counts = Dictionary(misses.map { ($0, 1) }, uniquingKeysWith: +)
-            let chance = Self.chance(ofAtLeast: misses.count, in: misses.count + pair.heldOutMisses)
+            let chance = chance(ofAtLeast: misses.count, headsIn: misses.count + pair.heldOutMisses)
             guard chance * Double(pairs.count) < Self.significance,
                 let commonest = misses.max(by: { counts[$0, default: 0] < counts[$1, default: 0] })
             else { return nil }
@@ -54,16 +54,6 @@ package struct UnseenCombinations {
             return (misses.count, "\(share)% have a combination that real ones hardly ever have, such as \(example)")
         }
         return found.sorted { $0.count > $1.count }.map(\.text)
-    }
-
-    /// That of so many heads in `tosses` of a fair coin: if both sets have one distribution, a miss is as likely in either.
-    private static func chance(ofAtLeast heads: Int, in tosses: Int) -> Double {
-        var (logarithm, sum) = (-Double(tosses) * log(2), 0.0)
-        for tails in 0...tosses - heads {
-            sum += exp(logarithm)
-            logarithm += log(Double(tosses - tails) / Double(tails + 1))
-        }
-        return sum
     }
 
     private func text(_ value: Double, in place: Int) -> String {

@@ -16,6 +16,9 @@ package struct ExampleShape: Sendable, Equatable {
         (sizes, areChannels) = ([side, side, channels], [side == 1, side == 1, true])
     }
 
+    /// A single quantity on a grid.
+    package init(gridSizes sizes: [Int]) { (self.sizes, areChannels) = (sizes, sizes.map { $0 == 1 }) }
+
     package init(arraySizes sizes: [Int]) {
         let long = sizes.indices.filter { sizes[$0] > 1 }
         let ends = [long.first, long.last].compactMap(\.self)

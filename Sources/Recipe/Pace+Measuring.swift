@@ -32,8 +32,12 @@ extension Pace {
         }[0]
         let data = try DataForecast(run, preparation: sample.preparation)
         let pairs = StagePlan(run).contains(.pairs) ? run.distil.pairs * run.pairSampler.networkCalls : 0
+        // The kind's own tests read the held-out fifth, and up to three ranks share them.
+        (mostCompared, judging) = (max(1, min(data.evaluated, data.count / 5)), data.judging)
+        comparison =
+            data.comparisonSeconds * Double((2 + run.launch.ranks) / run.launch.ranks) / Double(3 * mostCompared)
         fixed =
-            Self.startAndEndSeconds + data.preparationSeconds / Double(run.launch.ranks) + data.comparisonSeconds
+            Self.startAndEndSeconds + data.preparationSeconds / Double(run.launch.ranks)
             + Double(pairs) * call + Double(run.distil.criticWarmupUpdates) * distil
     }
 

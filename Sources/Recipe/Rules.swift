@@ -28,8 +28,12 @@ package struct Pace: Sendable, Equatable {
     package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
     /// One call of the network for one example, and what the classifier takes to describe one.
     package var call = 0.0, judgement = 0.0
-    /// What does not depend on the lengths of the stages: starting, preparing the data, comparing samples with them.
+    /// What does not depend on the lengths of the stages: starting, and preparing the data.
     package var fixed = 0.0
+    /// The evaluation's tests that belong to the kind of data: their time for one example, and the most that they read.
+    package var comparison = 0.0, mostCompared = 0
+    /// Nil if the data get no verdict.
+    package var judging: JudgingPlan?
 
     package init() {}
 
@@ -383,8 +387,8 @@ package enum Rules {
     private static let detailImitationShare = 0.5
     /// The classifier is small, and gains little from more.
     private static let mostClassifierSteps = 4000.0
-    /// The share of all time in which the evaluation draws.
-    private static let drawingShare = 0.04
+    /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
+    private static let evaluationShare = 0.08
 
     /// The lengths of the stages, so that the run ends with its budget. A stage whose key `isGiven` keeps its length, and the
     /// distillation gets the rest. `exampleCount` are those that the evaluation describes.
@@ -393,13 +397,21 @@ package enum Rules {
         isGiven: (_ key: String) -> Bool
     ) {
         let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
+        let judging = { [ranks = run.launch.ranks] (images: Int) -> Double in
+            let verdict = pace.judging.map {
+                $0.seconds(images: images, ranks: ranks) + Double($0.furtherCalls(images: images)) * pace.call
+            }
+            let own = Double(min(images, pace.mostCompared)) * pace.comparison
+            return Double(images) * drawing + (verdict ?? 0) + own + Double(exampleCount) * pace.judgement
+        }
         if !isGiven("evaluate.images") {
-            run.evaluate.images = min(5000, max(300, steps(in: drawingShare * budget.seconds) { Double($0) * drawing }))
+            // Each rank holds the evidence of all examples.
+            let most = min(exampleCount, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
+            run.evaluate.images = max(300, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
         let evaluation =
-            Double(run.evaluate.images) * drawing + Double(exampleCount) * pace.judgement
-            + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
+            judging(run.evaluate.images) + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
         let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
         var rest = training
         typealias Count = WritableKeyPath<RunConfiguration, Int>

@@ -63,21 +63,6 @@ struct CertificateTests {
         #expect(!failed.passes && failed.conclusive == true)
     }
 
-    @Test("The advice on a poor student depends on its teacher, and a good student gets none")
-    func advice() {
-        let real = RealExamples(
-            data: Self.examples(seed: 0, count: 800), others: Self.examples(seed: 1, count: 800), names: Self.names,
-            conditionNames: ["kind"], seed: 0)
-        func certificate(shift: Float) -> Certificate {
-            real.certificate(of: Self.examples(seed: 2, count: 800) { row, _ in row[2] += shift })
-        }
-        let (good, poor, useless) = (certificate(shift: 0), certificate(shift: 1), certificate(shift: 5))
-        #expect(good.advice(besideTeacher: useless) == nil && poor.advice(besideTeacher: nil) == nil)
-        #expect(poor.advice(besideTeacher: good)?.hasPrefix("The teacher is nearer") == true)
-        #expect(poor.advice(besideTeacher: poor)?.hasPrefix("The teacher is not clearly nearer") == true)
-        #expect(poor.advice(besideTeacher: useless)?.hasPrefix("The teacher itself is far") == true)
-    }
-
     @Test("A classifier tells separate sets apart, and its interval holds the true value of shifted ones")
     func classifier() {
         let data = Self.examples(seed: 1)

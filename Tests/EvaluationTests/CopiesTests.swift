@@ -24,6 +24,8 @@ struct CopiesTests {
         )
         #expect(copied.areFound && abs(copied.share - copied.noiseFloor - 0.1) < 0.02)
         #expect(copied.finding(on: "student").hasPrefix("The student copies training examples"))
+        #expect(copied.differences.map { $0.hasSuffix("% of the samples are copies of training examples") } == [true])
+        #expect(search(learnt).places.map { $0 % 1000 } == Array(0..<1000))
         #expect(!Copies(search(fresh), heldOut: heldOut).areFound)
         #expect(!Copies(search(fresh.map { $0 / 2 }), heldOut: heldOut).areFound)
     }

@@ -82,6 +82,11 @@ struct ArrayRunTests {
         #expect(result.examples == 200 && result.student.certificate?.observables.count == (backbone == .mlp ? 6 : 8))
         // After a few steps the student makes noise, and the certificate says so.
         #expect(result.student.certificate?.passes == false)
+        let verdict = try #require(result.verdict)
+        #expect(
+            !verdict.student.passes && verdict.otherData.passes
+                && verdict.comparison.map(\.networkCalls) == [1, 1, 2, 3])
+        #expect(verdict.student.auc >= result.student.certificate?.separability.auc ?? 2)
 
         let configuration = try settings(path, in: runs[0].folder, backbone)
         let export = try student(of: runs[0], configuration)

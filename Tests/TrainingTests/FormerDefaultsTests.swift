@@ -13,7 +13,7 @@ struct FormerDefaultsTests {
     /// The keys that each version did not record.
     private static let unrecorded = [
         1: ["defaults", "criticKnowsCall", "earlierCallLevels", "pairHeunSteps"], 2: ["defaults", "examples"],
-        3: ["examples"], 4: [],
+        3: ["examples"], 4: [], 5: [],
     ]
 
     /// Writes the `run.yaml` of a run that a version began.
@@ -43,7 +43,7 @@ struct FormerDefaultsTests {
         #expect(second.run.defaults == 2 && second.distil.criticKnowsCall && second.distil.pairHeunSteps == 18)
     }
 
-    @Test("The file that a run began with continues it, whatever the defaults are now", arguments: [1, 2, 3, 4])
+    @Test("The file that a run began with continues it, whatever the defaults are now", arguments: [1, 2, 3, 4, 5])
     func sameFile(version: Int) throws {
         let file = run.folder + ".yaml"
         defer { try? FileManager.default.removeItem(atPath: file) }

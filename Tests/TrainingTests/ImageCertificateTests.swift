@@ -1,5 +1,7 @@
+import DMDDiffusion
 import DMDEvaluation
 import DMDTensors
+import DMDTrainingTestSupport
 import Testing
 
 @testable import DMDTraining
@@ -73,6 +75,17 @@ struct ImageCertificateTests {
         }
         #expect(try passes(Self.judge(knowsClasses: false)))
         #expect(try !passes(Self.judge(knowsClasses: true)))
+    }
+
+    @Test("Pictures that choose the best student do not test it")
+    func choosingPictures() throws {
+        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.inLoopImages) = (true, 5000) }.configuration
+        let images = TrainingImages(try configuration.kind.open(), seed: 1)
+        let judged = try JudgedPictures(images, indices: Array(0..<1797), configuration)
+        let choosing = Set(BestStudent.choosingExamples(of: images, configuration))
+        #expect(
+            choosing.count == 898 && judged.certifyingPlaces.count == 899
+                && choosing.isDisjoint(with: judged.certifyingPlaces))
     }
 
     @Test("Generated images have the classes of the data in the same shares")

@@ -1,5 +1,6 @@
 import DMDDatasets
 import DMDDiffusion
+import DMDEvaluation
 import DMDFiles
 import DMDLibrary
 import DMDModels
@@ -130,6 +131,9 @@ struct RingRunTests {
         let turned = comparison.strictFigures(of: comparison.showers(rows(1000..<2000, turnsLayers: true)))
         #expect(([real.features, real.neighbours] + real.energies.map(\.features)).allSatisfy { abs($0 - 0.5) < 0.06 })
         #expect(turned.features > 0.65 && turned.neighbours > 0.65 && turned.energies.map(\.lowest) == [60, 61])
-        #expect(real.differences(count: 1000).isEmpty && turned.differences(count: 1000).count == 2)
+        let passes = [real, turned].flatMap { $0.opinions(count: 1000) }.map {
+            Verdict([$0], distance: 0, coverage: 1).passes
+        }
+        #expect(passes == [true, true, false, false])
     }
 }

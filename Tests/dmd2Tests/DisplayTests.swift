@@ -22,6 +22,15 @@ struct DisplayTests {
                 == "3/4 distil, step 500/2000, critic 0.123, student 1.5, 312 images/s, ETA 2m 10s")
     }
 
+    @Test("The speed speaks of what the data hold")
+    func noun() throws {
+        var status = try sampleStatus()
+        status.noun = .series
+        #expect(ProgressLine.plain(status).contains("312 series/s"))
+        (status.noun, status.imagesPerSecond) = (.shower, 0.25)
+        #expect(ProgressLine.plain(status).contains("4 s a shower"))
+    }
+
     @Test("An unknown speed is left out")
     func unknownSpeed() throws {
         var status = try sampleStatus()

@@ -72,7 +72,11 @@ extension RunTimes {
             Self.statisticsSeconds
         ) { $0 + sheet(batch: configuration.evaluate.batch, ranks: ranks, $1, data) }
         calls[.judgement] = 2
-        return drawing(images: data.evaluated, ranks: ranks, calls)
+        let verdict = data.judging.map {
+            $0.seconds(images: data.evaluated, ranks: ranks)
+                + drawing(images: $0.furtherCalls(images: data.evaluated), ranks: ranks, [.teacherCall: 1])
+        }
+        return drawing(images: data.evaluated, ranks: ranks, calls) + (verdict ?? 0)
             + drawing(images: data.count, ranks: ranks, [.judgement: 1])
             + data.comparisonSeconds * crowding(ranks) * own(3, ranks) / 3 + report
     }

@@ -37,8 +37,10 @@ package enum ProgressLine {
 
     /// The speed, if it is known. At the beginning of a stage it is not.
     private static func speed(_ status: RunStatus) -> [String] {
-        let rate = status.imagesPerSecond
-        let images = rate >= 1 ? "\(Int(rate.rounded())) images/s" : String(format: "%.0f s an image", 1 / rate)
+        let (rate, noun) = (status.imagesPerSecond, status.noun ?? .image)
+        let images =
+            rate >= 1
+            ? "\(Int(rate.rounded())) \(noun.plural)/s" : String(format: "%.0f s \(noun.withArticle)", 1 / rate)
         return (rate > 0 ? [images] : []) + (status.etaSeconds.map { ["ETA \(shortDuration(seconds: $0))"] } ?? [])
     }
 

@@ -29,6 +29,8 @@ struct CurvePlot {
     }
 
     private static let maximumBuckets = 160
+    /// The noise of a series in the data is a part of it.
+    private static let maximumPlaces = 1024
     /// Series of at most this many points also get a dot for each. Otherwise nobody would see a single point.
     private static let maximumDots = 24
     private static let size = (width: 560.0, height: 280.0)
@@ -47,7 +49,8 @@ struct CurvePlot {
                 point.x.isFinite && point.y.isFinite && (curve.scale == .linear || point.y > 0)
             }
             guard !points.isEmpty else { return nil }
-            let perBucket = (points.count + Self.maximumBuckets - 1) / Self.maximumBuckets
+            let most = curve.subject == .examples ? Self.maximumPlaces : Self.maximumBuckets
+            let perBucket = (points.count + most - 1) / most
             let buckets = stride(from: 0, to: points.count, by: perBucket).map { start in
                 Bucket(points[start..<min(points.count, start + perBucket)])
             }

@@ -18,8 +18,13 @@ package enum Report {
             <body>
             <main>
             \(header(contents))
-            \(contents.result.map(results))
+            \(contents.result.flatMap(tiles))
+            \((contents.result?.sections ?? []).map(answer))
             \(section("Samples", contents.grids, list: "grids", grid))
+            \(plots("Samples", contents, .examples))
+            \(section("Pairs of columns", contents.scatters, list: "curves") { PairPlot($0).markup })
+            \(contents.rows.map(answer))
+            \(contents.result.map(figures))
             \(section("Showers", contents.distributions, list: "curves") { DistributionPlot($0).markup })
             \(plots("Distributions", contents, .data))
             \(plots("Training", contents, .training))
@@ -60,37 +65,48 @@ package enum Report {
             """
     }
 
-    private static func results(_ result: EvaluationSummary) -> Markup {
+    private static func tiles(_ result: EvaluationSummary) -> Markup? {
         let tiles: [Markup] = result.highlights.map {
             "<div class=\"tile\"><b>\($0.value)</b><span>\($0.meaning)</span></div>"
         }
-        let notes: [Markup] = (result.remarks + [result.note] + result.omissions).filter { !$0.isEmpty }.map {
-            "<p class=\"note\">\($0)</p>"
-        }
+        return tiles.isEmpty ? nil : "<div class=\"tiles\">\n\(tiles)\n</div>"
+    }
+
+    private static func answer(_ section: EvaluationSummary.Section) -> Markup {
+        let sentences: [Markup] = section.sentences.map { "<p>\($0)</p>" }
+        let items: [Markup] = section.items.prefix(10).map { "<li>\($0)</li>" }
         return """
-            \(tiles.isEmpty ? nil : "<div class=\"tiles\">\n\(tiles)\n</div>")
-            <h2>Evaluation</h2>
+            <h2>\(section.title)</h2>
+            \(sentences.first)
+            \(items.isEmpty ? nil : "<ul>\(items)</ul>")
+            \(Array(sentences.dropFirst()))
+            \(table(section.table, notes: [section.note]))
+            """
+    }
+
+    private static func figures(_ result: EvaluationSummary) -> Markup {
+        """
+        <h2>\(result.sections.isEmpty ? "Evaluation" as String : "Further figures")</h2>
+        \(table(result.table, notes: result.remarks + [result.note] + result.omissions))
+        """
+    }
+
+    private static func table(_ lines: [[String]], notes: [String]) -> Markup {
+        let notes: [Markup] = notes.filter { !$0.isEmpty }.map { "<p class=\"note\">\($0)</p>" }
+        return """
             <div class="card"><table>
-            <thead>\(row(result.table[0], cell: "th"))</thead>
+            <thead>\(row(lines[0], cell: "th"))</thead>
             <tbody>
-            \(result.table.dropFirst().map { row($0, cell: "td") })
+            \(lines.dropFirst().map { row($0, cell: "td") })
             </tbody></table></div>
             \(notes)
-            \(result.findings.first.map { findings(verdict: $0, differences: Array(result.findings.dropFirst())) })
             """
     }
 
     private static func row(_ cells: [String], cell: String) -> Markup {
         let others: [Markup] = cells.dropFirst().map { "<\(cell)>\($0)</\(cell)>" }
-        return "<tr><th>\(cells[0])</th>\(others)</tr>"
-    }
-
-    private static func findings(verdict: String, differences: [String]) -> Markup {
-        let items: [Markup] = differences.map { "<li>\($0)</li>" }
-        return """
-            <h2>Are they like the data?</h2>
-            <div class="card"><p>\(verdict)</p><ol>\(items)</ol></div>
-            """
+        let start: Markup = cells[0].hasPrefix(" ") ? "<tr class=\"detail\">" : "<tr>"
+        return "\(start)<th>\(cells[0])</th>\(others)</tr>"
     }
 
     private static func grid(_ grid: ReportContents.Grid) -> Markup {
@@ -225,6 +241,8 @@ let reportStyle: Markup = """
     tr:last-child td, tr:last-child th { border-bottom: 0; }
     thead th { color: var(--quiet); font-weight: 500; font-size: 13px; }
     tbody th { font-weight: 600; }
+    .detail { color: var(--quiet); } .detail th { font-weight: 400; padding-left: 16px; }
+    .dots { stroke: var(--series); stroke-width: 2.4; stroke-linecap: round; opacity: 0.7; }
     .grids { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(280px, 100%), 1fr)); gap: 16px; }
     .grid { margin: 0; padding: 14px; min-width: 0; }
     .grid img { display: block; max-width: 100%; height: auto; image-rendering: pixelated; border-radius: 4px; }

@@ -27,10 +27,10 @@ package struct ReportContents: Sendable {
             package init(name: String, points: [(x: Double, y: Double)]) { (self.name, self.points) = (name, points) }
         }
 
-        package enum Subject: Sendable { case training, data }
+        package enum Subject: Sendable { case training, data, examples }
 
         package var title: String
-        /// Plots of the data have a section of their own.
+        /// Each subject has a section of its own.
         package var subject: Subject
         package var horizontal: String
         package var scale: Scale
@@ -60,6 +60,19 @@ package struct ReportContents: Sendable {
         ) {
             (self.title, self.edges, self.isLogarithmic) = (title, edges, isLogarithmic)
             (self.reference, self.others) = (reference, others)
+        }
+    }
+
+    /// Two columns of a table against each other, in several sets. The first set decides the ranges, and is not empty.
+    package struct Scatter: Sendable {
+        /// `words` are the classes that a column's numbers stand for.
+        package typealias Column = (name: String, words: [String]?)
+
+        let horizontal: Column, vertical: Column
+        let sets: [(name: String, points: [(x: Double, y: Double)])]
+
+        package init(horizontal: Column, vertical: Column, sets: [(name: String, points: [(x: Double, y: Double)])]) {
+            (self.horizontal, self.vertical, self.sets) = (horizontal, vertical, sets)
         }
     }
 
@@ -97,6 +110,9 @@ package struct ReportContents: Sendable {
     package var stages: [Stage]
     package var curves: [Curve]
     package var distributions: [Distribution] = []
+    package var scatters: [Scatter] = []
+    /// Examples as rows of a table.
+    package var rows: EvaluationSummary.Section?
     package var grids: [Grid]
     package var configuration: String
     package var facts: [Fact]
@@ -121,12 +137,34 @@ package struct EvaluationSummary: Sendable, Equatable {
         package init(_ value: String, _ meaning: String) { (self.value, self.meaning) = (value, meaning) }
     }
 
-    /// The lines of a table. The first line has the titles.
+    /// A question, its answer in words, and the figures behind it.
+    package struct Section: Sendable, Equatable {
+        let title: String
+        let sentences: [String]
+        /// Findings, of which a terminal shows only the first.
+        let items: [String]
+        /// The first line has the titles. A line that begins with a space is a detail of one above.
+        let table: [[String]]
+        /// Tells the reader of the report how to read the table.
+        let note: String
+
+        package init(
+            title: String, sentences: [String] = [], items: [String] = [], table: [[String]], note: String = ""
+        ) {
+            (self.title, self.sentences, self.items, self.table, self.note) = (title, sentences, items, table, note)
+        }
+
+        var text: String {
+            let lines = sentences.prefix(1) + items.prefix(3).map { "- " + $0 } + sentences.dropFirst()
+            return ([title, Columns.text(table)] + lines).joined(separator: "\n")
+        }
+    }
+
+    /// The verdict, and whether the distillation was worth it. Empty if no judge was asked.
+    package var sections: [Section] = []
+    /// The figures of this kind of data. The first line has the titles.
     package var table: [[String]]
-    /// Sentences about the distribution of the student's examples. The verdict comes first, and then the differences
-    /// from the data, the largest first. Empty if no certificate was made.
-    package var findings: [String]
-    /// Further sentences about the examples, such as whether they are copies.
+    /// Sentences with further figures.
     package var remarks: [String] = []
     package var highlights: [Highlight]
     /// A sentence for the top of the report, and one for the end of the table; empty: none.
@@ -135,19 +173,18 @@ package struct EvaluationSummary: Sendable, Equatable {
     package var omissions: [String]
 
     package init(
-        table: [[String]], findings: [String] = [], highlights: [Highlight] = [], introduction: String = "",
+        table: [[String]], highlights: [Highlight] = [], introduction: String = "",
         note: String = "", omissions: [String] = []
     ) {
-        (self.table, self.findings, self.highlights) = (table, findings, highlights)
+        (self.table, self.highlights) = (table, highlights)
         (self.introduction, self.note, self.omissions) = (introduction, note, omissions)
     }
 
-    /// The table with aligned columns. Below it are the verdict on the student and the largest difference from the
-    /// data, if there are any, and the omissions. No line end after the last line.
+    /// The table with aligned columns, the omissions, and last the sections, which so stay on the screen. No line end after the last
+    /// line.
     package var text: String {
-        let difference = findings.dropFirst().first.map { " The largest difference: \($0)." } ?? ""
-        return Columns.text(table) + (findings.first.map { "\n\n" + $0 + difference } ?? "")
-            + remarks.map { "\n" + $0 }.joined()
-            + (omissions.isEmpty ? "" : "\n\n" + omissions.joined(separator: "\n"))
+        let parts =
+            [[Columns.text(table)] + remarks, omissions].map { $0.joined(separator: "\n") } + sections.map(\.text)
+        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 }

@@ -63,7 +63,8 @@ package struct TrainingImages: Sendable {
         try gather(indices(samples)).condition
     }
 
-    private func indices(_ samples: some Sequence<Int>) -> [Int] {
+    /// The indices of such samples in the data set.
+    func indices(_ samples: some Sequence<Int>) -> [Int] {
         samples.map { sample in
             let index = order.sample(at: sample).index
             return members?[index] ?? index

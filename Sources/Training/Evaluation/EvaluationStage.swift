@@ -2,12 +2,12 @@ import DMDCommunication
 import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion
+import DMDEvaluation
 import DMDFiles
 import DMDModels
 package import DMDRuns
-package import DMDTensors
+import DMDTensors
 import Foundation
-import Logging
 
 /// The two networks that the evaluation compares. For an image, the teacher needs many network calls, and the student
 /// one or a few.
@@ -19,7 +19,15 @@ package struct GeneratorPair {
 
     /// The teacher's images. Its sampler starts from noise number 0, which is standard normal.
     func teacherImages(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
-        teacherSampler.sample(teacher.denoiser, teacher.weights, noise: noise(0), condition: condition)
+        images(with: teacherSampler, condition: condition, noise: noise(0))
+    }
+
+    /// Those of any sampler, clipped as the student's are.
+    func images(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
+        let images = sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition)
+        guard let range = teacher.denoiser.studentRange else { return images }
+        return Tensor(
+            images.elements.map { $0.isFinite ? min(max($0, range.lowerBound), range.upperBound) : $0 }, images.shape)
     }
 
     /// The student's images. The first call starts from the same noise. Each further call adds noise with the next
@@ -44,7 +52,8 @@ package final class EvaluationStage {
     private let control: any ControlLink
     /// The number of this stage, and of all stages.
     private let place: (index: Int, count: Int)
-    private var taskCount = 0
+    /// A task is an example that is drawn or described.
+    private var taskCount = 0, tasksDone = 0
     private static let name = RunStage.evaluate.rawValue
 
     init(
@@ -56,66 +65,124 @@ package final class EvaluationStage {
         (self.control, self.place) = (control, place)
     }
 
-    /// True on rank 0, which calls ``finish(_:histograms:distributions:pictures:)``.
+    /// True on rank 0, which calls ``finish(_:pictures:)``.
     package var isLead: Bool { control.lead != nil }
 
-    private func begin(tasks: Int) throws {
+    func begin(examples tasks: Int) throws {
         taskCount = tasks
         try control.lead?.beginStage(
             StageDeclaration(
                 name: Self.name, index: place.index, count: place.count, goal: .tasks(count: tasks),
-                checkpointInterval: 0, windowSteps: tasks))
+                checkpointInterval: 0, windowSteps: tasks, noun: samples.kind.noun))
     }
 
-    private func report(task: Int, images: Int) {
+    /// Reports progress. Long tests pass 0, to show that the rank is alive.
+    func advance(by examples: Int) {
+        tasksDone = min(taskCount, tasksDone + examples)
         control.report(
             ProgressReport(
-                stage: Self.name, step: task + 1, totalSteps: taskCount, phase: .evaluating, images: images))
+                stage: Self.name, step: tasksDone, totalSteps: taskCount, phase: .evaluating, images: examples))
     }
 
     /// Lets both generators draw an example for each part of `condition`, from the same noise. Returns the `width` numbers
-    /// by which `describe` describes each example, one after the other, the same on all ranks. Collective; call it once.
-    package func draw(
-        _ condition: Condition, width: Int, describe: (Tensor) -> [Float] = \.elements
+    /// of each example, one after the other, the same on all ranks. Collective; it begins the stage, as ``Judging`` does.
+    package func draw(_ condition: Condition, width: Int) throws -> (teacher: [Float], student: [Float]) {
+        try begin(examples: 2 * condition.count)
+        return try rows(of: drawings(condition), count: condition.count, width: width)
+    }
+
+    func drawings(_ condition: Condition) -> (teacher: Drawing, student: Drawing) {
+        let calls = generators.studentSampler.networkCalls
+        return (
+            drawing(condition, with: generators.teacherSampler),
+            Drawing("student", networkCalls: calls, condition, configuration, generate: generators.studentImages)
+        )
+    }
+
+    func drawing(_ condition: Condition, with sampler: any TeacherSampler) -> Drawing {
+        Drawing("teacher", networkCalls: sampler.networkCalls, condition, configuration) { [generators] in
+            generators.images(with: sampler, condition: $0, noise: $1(0))
+        }
+    }
+
+    /// The `width` numbers by which `describe` describes each of the first `count` samples. Collective.
+    func rows(
+        of drawings: (teacher: Drawing, student: Drawing), count: Int, width: Int,
+        describe: (Tensor) -> [Float] = \.elements
     ) throws -> (teacher: [Float], student: [Float]) {
-        let batches = (condition.count + configuration.evaluate.batch - 1) / configuration.evaluate.batch
-        try begin(tasks: 2 * batches)
-        let teacher = try ranks.drawnRows(
-            condition, width: width, describe, report: { report(task: $0, images: $1) },
-            generate: generators.teacherImages)
-        let student = try ranks.drawnRows(
-            condition, width: width, describe, report: { report(task: batches + $0, images: $1) },
-            generate: generators.studentImages)
-        try NotFinite.check(teacher, count: condition.count, of: "teacher")
-        try NotFinite.check(student, count: condition.count, of: "student")
-        return (teacher, student)
+        let both = try [drawings.teacher, drawings.student].map { drawing in
+            let described = try rows(count, width: width) { describe(try drawing.images($0)) }
+            try NotFinite.check(described, count: count, of: drawing.role)
+            return described
+        }
+        return (both[0], both[1])
+    }
+
+    /// Rows that the ranks make in turns, with progress. If a batch fails, all ranks try it again, so that all throw. Collective.
+    func rows(_ count: Int, width: Int, batch: Int? = nil, make: (Range<Int>) throws -> [Float]) throws -> [Float] {
+        let size = batch ?? configuration.evaluate.batch
+        var rows = try ranks.rows(count, width: width, batch: size, report: { advance(by: $1) }) { range in
+            (try? make(range)) ?? [Float](repeating: .nan, count: range.count * width)
+        }
+        for start in stride(from: 0, to: count, by: size) where rows[start * width].isNaN {
+            let end = min(count, start + size)
+            rows.replaceSubrange(start * width..<end * width, with: try make(start..<end))
+        }
+        return rows
     }
 
     /// Writes `evaluation.json`, `evaluation.txt` and `report.html`, and completes the stage. Only for rank 0.
-    package func finish(
-        _ result: any EvaluationResult, histograms: [ReportContents.Curve] = [],
-        distributions: [ReportContents.Distribution] = [],
-        pictures: () throws -> [ReportContents.Grid] = { [] }
+    package func finish(_ result: any EvaluationResult, pictures: () throws -> [ReportContents.Grid] = { [] }) throws {
+        try finish(result, result.summary) { $0.grids = try pictures() }
+    }
+
+    /// The same for a result with a verdict, which is nil if there were too few examples. `illustrate` adds to the report.
+    func finish(
+        _ result: any EvaluationResult, verdict: Judgement?, hasCategories: Bool = false,
+        illustrate: (inout ReportContents) throws -> Void
+    ) throws {
+        var summary = result.summary
+        let noun = samples.kind.noun
+        if let verdict {
+            let run = Judgement.Circumstances(
+                noun: noun, teacherIsGiven: configuration.teacher.isGiven, hasCategories: hasCategories)
+            summary.sections = [verdict.verdictSection(noun), verdict.worthSection(run)]
+            summary.highlights = verdict.highlights
+            if BestStudent.choosesByTestedExamples(configuration) {
+                summary.remarks.append(
+                    "An earlier version began this run: \(noun.plural) that test the student may also have helped to choose it."
+                )
+            }
+        } else {
+            summary.remarks.append(
+                "There is no verdict: it needs \(Trial.fewestExamples) \(noun.plural) in the data and in evaluate.images."
+            )
+        }
+        try finish(result, summary, illustrate)
+    }
+
+    private func finish(
+        _ result: any EvaluationResult, _ summary: EvaluationSummary,
+        _ illustrate: (inout ReportContents) throws -> Void
     ) throws {
         let folder = RunFolderLayout(configuration.run.folder)
-        let summary = result.summary
         try AtomicFile.write(result.json, to: folder.evaluation)
         try AtomicFile.write(summary.text + "\n", to: folder.evaluationTable)
         for omission in summary.omissions { try control.lead?.notice(omission) }
         try control.lead?.stageFinished(Self.name, step: taskCount)
-        try writeReport(summary, pictures: pictures(), histograms: histograms, distributions: distributions)
+        try writeReport(summary, illustrate)
     }
 
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It
     /// measures nothing. Collective.
     func compareDrawings() throws {
         guard let sheet = try samples.kind.sampleSheet(of: images.source) else { return }
-        try begin(tasks: 1)
+        try begin(examples: 2 * sheet.rows.count)
         let pictures = try draw(sheet)
-        report(task: 0, images: 2 * sheet.rows.count)
+        advance(by: taskCount)
         guard let lead = control.lead else { return }
-        try lead.stageFinished(Self.name, step: 1)
-        try writeReport(nil, pictures: pictures, histograms: [])
+        try lead.stageFinished(Self.name, step: taskCount)
+        try writeReport(nil) { $0.grids = pictures }
     }
 
     /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results. Collective; only
@@ -143,16 +210,13 @@ package final class EvaluationStage {
             }
     }
 
-    private func writeReport(
-        _ result: EvaluationSummary?, pictures: [ReportContents.Grid], histograms: [ReportContents.Curve],
-        distributions: [ReportContents.Distribution] = []
-    ) throws {
+    private func writeReport(_ result: EvaluationSummary?, _ illustrate: (inout ReportContents) throws -> Void) throws {
         let folder = RunFolderLayout(configuration.run.folder)
         let journal = try Journal.reading(path: folder.journal)
         var contents = try ReportContents(
             title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name, result: result,
             stages: StageTimes.seconds(try journal.runEvents()).map { .init(name: $0.stage, wallSeconds: $0.seconds) },
-            curves: histograms + ReportCurves.curves(journal), grids: pictures, configuration: configuration.yaml,
+            curves: ReportCurves.curves(journal), grids: [], configuration: configuration.yaml,
             facts: [
                 .init(label: "Version", value: "dmd2 \(Version.current)"),
                 .init(label: "Student's weights", value: configuration.evaluate.student.yaml),
@@ -161,68 +225,8 @@ package final class EvaluationStage {
                 .init(label: "Weights per network", value: String(generators.student.layout.parameterCount)),
             ],
             events: try journal.events().map(ReportContents.Event.init))
-        contents.distributions = distributions
+        try illustrate(&contents)
         try AtomicFile.write(Report.html(contents), to: folder.report)
-    }
-}
-
-/// Work that the ranks of a run do in turns: each batch is made by one of them. Afterwards all have the results, which do
-/// not depend on the number of ranks.
-struct SharedWork {
-    let configuration: RunConfiguration
-    let communicator: any Communicator
-    let logger: Logger
-
-    /// Returns `count` rows of `width` values, the same on all ranks. `report` is called for every batch, also for those
-    /// that other ranks make. Collective.
-    func rows(
-        _ count: Int, width: Int, report: (_ batch: Int, _ images: Int) -> Void = { _, _ in },
-        make: (Range<Int>) throws -> [Float]
-    ) throws -> [Float] {
-        let size = configuration.evaluate.batch
-        var rows = [Float](repeating: 0, count: count * width)
-        for (batch, start) in stride(from: 0, to: count, by: size).enumerated() {
-            let range = start..<min(count, start + size)
-            if batch % communicator.size == communicator.rank {
-                rows.replaceSubrange(range.lowerBound * width..<range.upperBound * width, with: try make(range))
-            }
-            report(batch, range.count)
-        }
-        // Every row is zero on all ranks but one, so the sum is exact.
-        try rows.withUnsafeMutableBufferPointer { try communicator.allReduceSum($0) }
-        return rows
-    }
-
-    /// A result that one rank has computed.
-    struct Test<Outcome: Codable> {
-        fileprivate let communicator: any Communicator, rank: Int
-        fileprivate let outcome: Outcome?
-
-        /// The result, on all ranks. Collective.
-        func get() throws -> Outcome {
-            try communicator.broadcast(value: outcome.map { [$0] } ?? [], from: rank)[0]
-        }
-    }
-
-    /// Computes a result on the rank whose `turn` it is, while the others go on. So begin all tests before you get one.
-    func test<Outcome>(_ turn: Int, _ compute: () throws -> Outcome) rethrows -> Test<Outcome> {
-        let rank = turn % communicator.size
-        return Test(communicator: communicator, rank: rank, outcome: rank == communicator.rank ? try compute() : nil)
-    }
-
-    /// Draws an example for each part of `condition`, and returns the `width` numbers by which `describe` describes each.
-    /// The noise of an example depends only on the seed and on its place. Collective.
-    func drawnRows(
-        _ condition: Condition, width: Int, _ describe: (Tensor) -> [Float],
-        report: (_ batch: Int, _ images: Int) -> Void,
-        generate: BatchedDrawing.Generator
-    ) throws -> [Float] {
-        let drawing = BatchedDrawing(
-            Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise,
-            batch: configuration.evaluate.batch)
-        return try rows(condition.count, width: width, report: report) {
-            describe(drawing.images($0, of: condition, generate))
-        }
     }
 }
 

@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
@@ -21,6 +22,9 @@ package protocol DataKind: Sendable {
 
     init(_ configuration: RunConfiguration)
     var configuration: RunConfiguration { get }
+
+    /// What messages call an example.
+    var noun: ExampleNoun { get }
 
     /// True if a classifier learns the labels in a stage of its own, and then judges the images.
     var hasClassifier: Bool { get }
@@ -77,9 +81,12 @@ package protocol DataKind: Sendable {
     /// The number of examples that each generator draws for ``evaluate(_:)``, without those for the report. Forecasts need it.
     func evaluatedCount(of examples: any ExampleSource) -> Int
 
-    /// Measures a part of the tests of `count` drawn examples, and returns the seconds of the whole on one rank. Up to three ranks
+    /// Measures a part of the kind's own tests for data of `count` examples, and returns the seconds of the whole on one rank. Up to three ranks
     /// share them. The default is 0, for statistics that are quick.
     func comparisonSeconds(count: Int) throws -> Double
+
+    /// The work of the verdict on the `examples` that ``open()`` returned; nil if this kind has none.
+    func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan?
 
     /// Compares student and teacher. Collective.
     func evaluate(_ stage: EvaluationStage) throws
@@ -89,6 +96,7 @@ extension DataKind {
     package static var relations: [ConfigurationRelation<RunConfiguration>] { [] }
     package static func readFiles(into configuration: inout RunConfiguration) {}
 
+    package var noun: ExampleNoun { .image }
     package var hasClassifier: Bool { false }
     package var isPrepared: Bool { false }
     package func preparation(of examples: any ExampleSource) -> Preparation { Preparation { examples } }
@@ -117,6 +125,7 @@ extension DataKind {
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? { nil }
     package func evaluatedCount(of examples: any ExampleSource) -> Int { configuration.evaluate.images }
 
+    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? { nil }
     package func comparisonSeconds(count: Int) throws -> Double { 0 }
     package func pictures(of images: Tensor) -> Tensor { images }
     package func raster(of pictures: Tensor, _ sheet: SampleSheet) -> Raster {

@@ -103,7 +103,7 @@ extension Worker {
         try lead?.beginStage(
             StageDeclaration(
                 name: name, index: index(of: name), count: stageCount, goal: .tasks(count: count),
-                checkpointInterval: 0, windowSteps: count))
+                checkpointInterval: 0, windowSteps: count, noun: kind.noun))
         var turn = 0
         for (part, missing) in zip(parts, missing) {
             for file in missing {

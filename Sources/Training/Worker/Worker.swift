@@ -134,8 +134,7 @@ package final class Worker {
                     InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork)
                 })
             if configuration.distil.keepsBest, let observables = distillation.observables {
-                let heldOut = TrainingImages(try kind.heldOut(beside: examples) ?? examples, seed: seed)
-                watch.best = try BestStudent(of: distillation, observables, heldOut: heldOut, ranks: sharedWork)
+                watch.best = try BestStudent(of: distillation, observables, learnt: images, ranks: sharedWork)
             }
             return watch
         }
@@ -254,7 +253,7 @@ package final class Worker {
             maximumStallShare: configuration.checkpoints.maximumStallShare,
             windowSteps: configuration.coordinator.windowSteps,
             stopAfter: configuration.run.stopAfter > 0 ? configuration.run.stopAfter : nil,
-            batch: stage.batch, epochSamples: stage.images.count)
+            batch: stage.batch, epochSamples: stage.images.count, noun: kind.noun)
     }
 
     func index(of stage: String) -> Int { plan.names.firstIndex(of: stage) ?? 0 }

@@ -33,8 +33,9 @@ struct DataForecastTests {
     func comparison() throws {
         var configuration = TinyRun().configuration
         (configuration.data.source, configuration.data.calorimeter) = (.showers, "photons")
-        #expect(try configuration.kind.comparisonSeconds(count: 1000) > 0)
-        #expect(try configuration.kind.comparisonSeconds(count: 999) == 0)
+        configuration.evaluate.images = 5000
+        #expect(try configuration.kind.comparisonSeconds(count: 5000) > 0)
+        #expect(try configuration.kind.comparisonSeconds(count: 4995) == 0)
     }
 
     @Test("The points of mixture2d are evaluated in eight sets")

@@ -1,20 +1,39 @@
-import DMDCoordination
+package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
-import DMDLibrary
 import DMDModels
 import DMDRuns
 import DMDTensors
 
 extension ArrayKind {
+    package var noun: ExampleNoun {
+        guard configuration.data.calorimeter.isEmpty else { return .shower }
+        let network = configuration.network
+        return [.row, .series, .map, .volume][
+            network.arraySizes.isEmpty ? 0 : min(3, network.exampleShape.gridSizes.count)]
+    }
+
     package func evaluatedCount(of examples: any ExampleSource) -> Int {
-        min(configuration.evaluate.images, split(count: examples.count).heldOut.count)
+        min(configuration.evaluate.images, mostJudged(of: examples))
+    }
+
+    /// The conditions of all judged examples are in memory, and they can be maps.
+    private func mostJudged(of examples: any ExampleSource) -> Int {
+        min(examples.count, max(Trial.fewestExamples, (1 << 25) / max(1, configuration.network.numberCount)))
+    }
+
+    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
+        try JudgingPlan(
+            configuration, shape: judgedShape(of: examples),
+            width: max(examples.elementCount, judgedObservables(of: examples).names.count),
+            mostExamples: mostJudged(of: examples))
     }
 
     /// The challenge's classifiers of cells take most of it: one each for teacher, student and other data.
-    package func comparisonSeconds(count: Int) throws -> Double {
+    package func comparisonSeconds(count all: Int) throws -> Double {
+        let count = min(configuration.evaluate.images, split(count: all).heldOut.count)
         guard count >= ShowerComparison.fewestShowers, let calorimeter = try configuration.data.openCalorimeter() else {
             return 0
         }
@@ -24,201 +43,136 @@ extension ArrayKind {
         return (monotonicSeconds() - start) * Double(3 * ChallengeMeasures.epochs * count) / Double(rows.count)
     }
 
-    /// Compares the examples of teacher and student with those of the data's files that no network has learnt. Both get the
-    /// conditions of these data. The result has a certificate for each of them.
+    /// Compares the examples of teacher and student with those of the data's files, whose conditions both get.
     package func evaluate(_ stage: EvaluationStage) throws {
-        let (source, prepared, seed) = (try openOriginals(), try preparedExamples(), configuration.run.seed)
-        let (transform, split) = (prepared.transform, self.split(count: source.count))
-        let count = min(configuration.evaluate.images, split.heldOut.count)
-        func real(_ members: [Int]) throws -> [ArrayData.Row] {
-            try source.rows(members.spread(count: count)).map {
-                (transform.inDetectorOrder($0.values), $0.conditions)
-            }
+        let source = try openOriginals()
+        let judged = try JudgedArrays(self, source)
+        let judging = try Judging(stage, judged, condition: judged.condition(of: Array(judged.indices.indices)))
+        let (fields, calorimeter) = (fields(of: try savedTransform()), try configuration.data.openCalorimeter())
+        let sets = try HeldOutSets(
+            judged, judging, stage, areNeededWhole: calorimeter != nil || fields.values.areColumns)
+
+        var result = try figures(of: sets, judged.observer, source, stage)
+        let copies = try judging.copies()
+        (result.teacher.copies, result.student.copies) = (copies?.teacher, copies?.student)
+        var verdict = try judging.judgement(copies: copies)
+        let distributions = try calorimeter.map { try compareShowers(sets, in: $0, stage, into: &result) }
+        guard stage.isLead else { return }
+
+        for (name, set) in [("teacher", \Judgement.teacher), ("student", \.student), ("other_data", \.otherData)] {
+            guard let before = verdict?[keyPath: set], let strict = result.strictJudges?[name] else { continue }
+            verdict?[keyPath: set] = before.adding(strict.opinions(count: sets.count))
         }
-        let (heldOut, learnt) = (try real(split.heldOut), try real(split.training))
-        let conditions = heldOut.map(\.conditions)
-        let drawn = try stage.draw(
-            transform.condition(conditions, seed: seed, sigmaData: sigmaData), width: prepared.channels)
-        func decoded(_ numbers: [Float]) throws -> [ArrayData.Row] {
-            zip(
-                try transform.examples(numbers, conditions: conditions[...], seed: seed, sigmaData: sigmaData),
-                conditions
+        verdict?.join(teacher: &result.teacher.certificate, student: &result.student.certificate, count: sets.count)
+        result.verdict = verdict
+        let gallery = ArrayGallery(
+            shape: judged.observer.shape, fields: fields.values, data: sets.data.rows.map(\.values),
+            teacher: sets.teacher.rows.map(\.values), student: sets.student.rows.map(\.values),
+            neighbours: judging.neighbours)
+        try stage.finish(result, verdict: verdict, hasCategories: fields.values.count { $0.words != nil } > 1) {
+            report in
+            (report.grids, report.scatters, report.rows) = (
+                try gallery.pictures(stage.samples), gallery.pairs, gallery.nearestRows
             )
-            .map { (transform.inDetectorOrder($0), $1) }
+            report.curves += gallery.lines + (distributions == nil ? sets.histograms(judged.observer.names) : [])
+            report.distributions = distributions ?? []
         }
-        let made = (teacher: try decoded(drawn.teacher), student: try decoded(drawn.student))
+    }
 
-        let observables = try judgedObservables(of: source)
-        let firstCondition = fields(of: transform).conditions.columns.first
-        let units = {
-            let values = heldOut.map(observables.values)
-            return observables.names.enumerated().map { place, name in
-                ObservableUnit(name, values: values.map { $0[place] })
-            }
-        }()
-        let conditionUnit = firstCondition.map { ObservableUnit($0.name.onOneLine, values: conditions.map { $0[0] }) }
-        let summary = configuration.network.conditionArrays.map(ConditionSummary.init)
-        func observed(_ rows: [ArrayData.Row], of origin: String) throws -> ObservedExamples {
-            let values = rows.map { zip(units, observables.values($0)).map { $0($1) } }
-            for (example, row) in values.enumerated() {
-                guard let place = row.firstIndex(where: { !$0.isFinite }) else { continue }
-                throw NotFinite(
-                    "\(units[place].name) in the evaluation's example \(example) of \(origin)",
-                    cure: "take another unit for the data")
-            }
-            return ObservedExamples(
-                observables: values,
-                conditions: rows.map { row in conditionUnit.map { [$0(row.conditions[0])] } ?? [] },
-                encodedConditions: rows.map { transform.encoded(conditions: $0.conditions) }.map { summary?($0) ?? $0 })
-        }
-        let (data, others) = (try observed(heldOut, of: "the data"), try observed(learnt, of: "the data"))
-        let (teacher, student) = (
-            try observed(made.teacher, of: "the teacher"), try observed(made.student, of: "the student")
-        )
-
-        // A rank describes only the showers that its own tests need.
-        let calorimeter = try configuration.data.openCalorimeter()
-        lazy var comparison = calorimeter.map { ShowerComparison($0, data: heldOut, seed: seed) }
-        lazy var teacherShowers = comparison?.showers(made.teacher)
-        lazy var studentShowers = comparison?.showers(made.student)
-        let needs = self.needs(observables)
+    /// The figures of the observables. Collective.
+    private func figures(
+        of sets: HeldOutSets, _ observer: ArrayObserver, _ source: any ExampleSource, _ stage: EvaluationStage
+    ) throws -> ArrayResult {
+        let (count, seed, needs) = (sets.count, configuration.run.seed, needs(try judgedObservables(of: source)))
         lazy var realExamples =
             count < needs.classifier
             ? nil
             : RealExamples(
-                data: data, others: others, names: units.map(\.name),
-                conditionNames: conditionUnit.map { [$0.name] } ?? [],
-                conditionWords: firstCondition?.field.words, seed: seed)
-        func distance(_ examples: ObservedExamples) throws -> Double? {
-            count < needs.distance ? nil : try examples.frechetDistance(to: data)
+                data: sets.data.observed, others: sets.others.observed, names: observer.names,
+                conditionNames: observer.firstCondition.map { [$0.unit.name] } ?? [],
+                conditionWords: observer.firstCondition?.words, seed: seed)
+        func distance(_ set: HeldOutSets.Examples) throws -> Double? {
+            count < needs.distance ? nil : try set.observed.frechetDistance(to: sets.data.observed)
         }
-        // Only the columns of a table are different quantities.
-        let columns = fields(of: transform)
-        func whole(_ rows: [ArrayData.Row]) -> [[Double]] { rows.map { $0.conditions + $0.values } }
+        let columns = fields(of: try savedTransform())
+        func whole(_ set: HeldOutSets.Examples) -> [[Double]] { set.rows.map { $0.conditions + $0.values } }
         lazy var combinations =
-            columns.values.allSatisfy { $0.width == 1 }
+            columns.values.areColumns
             ? UnseenCombinations(
-                fields: columns.conditions + columns.values, reference: whole(learnt), heldOut: whole(heldOut)) : nil
-        func measure(_ examples: ObservedExamples, _ rows: [ArrayData.Row], networkCalls: Int) throws
-            -> ArrayResult.Generator
-        {
+                fields: columns.conditions + columns.values, reference: whole(sets.others), heldOut: whole(sets.data))
+            : nil
+        func measure(_ set: HeldOutSets.Examples, networkCalls: Int) throws -> ArrayResult.Generator {
             .init(
-                networkCalls: networkCalls, frechetDistance: try distance(examples),
-                certificate: realExamples?.certificate(of: examples).adding(
-                    combinations?.differences(of: whole(rows)) ?? []))
+                networkCalls: networkCalls, frechetDistance: try distance(set),
+                certificate: realExamples?.certificate(of: set.observed).adding(
+                    combinations?.differences(of: whole(set)) ?? []))
         }
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
             teacher: try ranks.test(0) {
-                try measure(teacher, made.teacher, networkCalls: generators.teacherSampler.networkCalls)
+                try measure(sets.teacher, networkCalls: generators.teacherSampler.networkCalls)
             },
             student: try ranks.test(1) {
-                try measure(student, made.student, networkCalls: generators.studentSampler.networkCalls)
+                try measure(sets.student, networkCalls: generators.studentSampler.networkCalls)
             },
-            others: try ranks.test(2) { try distance(others) },
-            both: ranks.test(2) {
+            others: try ranks.test(2) { try distance(sets.others) },
+            both: ranks.test(3) {
                 count < needs.classifier
-                    ? nil : TwoSampleClassifier.separability(teacher.rows, student.rows, seed: seed)
-            },
-            copies: try ranks.test(3) {
-                try self.copies(among: [drawn.teacher, drawn.student], count: count, prepared, split)
+                    ? nil
+                    : TwoSampleClassifier.separability(
+                        sets.teacher.observed.rows, sets.student.observed.rows, seed: seed)
             }
         )
-        lazy var otherShowers = comparison?.showers(learnt)
-        let sets: [(name: String, showers: () -> ShowerComparison.Showers?)] =
-            calorimeter == nil || count < ShowerComparison.fewestShowers
-            ? [] : [("teacher", { teacherShowers }), ("student", { studentShowers }), ("other_data", { otherShowers })]
-        // The challenge's classifiers of one set take as long as the strict judges of all.
-        let challenge = try sets.enumerated().map { turn, set in
-            try ranks.test(turn) { try set.showers().flatMap { try comparison?.figures(of: $0) } }
-        }
-        let strict = sets.map { set in ranks.test(3) { set.showers().flatMap { comparison?.strictFigures(of: $0) } } }
-        var result = ArrayResult(
-            teacher: try tests.teacher.get(), student: try tests.student.get(),
-            frechetDistanceOfData: try tests.others.get(), studentAgainstTeacher: try tests.both.get(),
-            examples: count, seed: seed,
-            note: [noteOnFigures(observables, count: source.count), source is KeptArrays ? Self.noteOnKeptData : nil]
-                .compactMap(\.self).joined(separator: " "))
-        let copies = try tests.copies.get()
-        (result.teacher.copies, result.student.copies) = (copies[0], copies[1])
-        func byName<Figures>(_ figures: [Figures?]) -> [String: Figures]? {
-            sets.isEmpty
-                ? nil : Dictionary(uniqueKeysWithValues: zip(sets.map(\.name), figures)).compactMapValues(\.self)
-        }
-        result.challenge = byName(try challenge.map { try $0.get() })
-        result.strictJudges = byName(try strict.map { try $0.get() })
-        for (name, generator) in [("teacher", \ArrayResult.teacher), ("student", \.student)] {
-            let found = result.strictJudges?[name]?.differences(count: count) ?? []
-            result[keyPath: generator].certificate = result[keyPath: generator].certificate?.adding(found)
-        }
-        guard stage.isLead else { return }
-
-        if let comparison, let teacherShowers, let studentShowers {
-            return try stage.finish(
-                result, distributions: comparison.plots([("student", studentShowers), ("teacher", teacherShowers)]))
-        }
-        try stage.finish(
-            result,
-            histograms: units.indices.prefix(Self.mostHistograms).map { index in
-                histogram(
-                    units[index].name,
-                    [("data", data), ("teacher", teacher), ("student", student)].map { name, examples in
-                        (name, examples.observables.map { $0[index] })
-                    })
-            }
-        ) {
-            try zip(["Data", "Teacher", "Student"], maps(of: [heldOut, made.teacher, made.student], transform)).map {
-                try stage.samples.write($1, name: $0.lowercased(), $0)
-            }
-        }
+        return try ArrayResult(
+            teacher: tests.teacher.get(), student: tests.student.get(), frechetDistanceOfData: tests.others.get(),
+            studentAgainstTeacher: tests.both.get(), examples: count, seed: seed,
+            note: [noteOnFigures(of: source), source is KeptArrays ? Self.noteOnKeptData : nil].compactMap(\.self)
+                .joined(separator: " "))
     }
 
-    /// A sheet for each set, with the first channel of its first examples. Black and white are the extremes in the first set's sheet.
-    /// Empty unless the examples are maps.
-    private func maps(of sets: [[ArrayData.Row]], _ transform: ArrayTransform) -> [Raster] {
-        let shape = ExampleShape(arraySizes: transform.sizes)
-        guard shape.gridSizes.count == 2, let places = shape.channelPlaces.first else { return [] }
-        let columns = min(8, max(1, 320 / shape.gridSizes[1]))
-        let shown = sets.map { $0.prefix(3 * columns).flatMap { row in places.map { row.values[$0] } } }
-        guard let low = shown[0].min(), let high = shown[0].max(), low < high else { return [] }
-        return shown.map { values in
-            let rows = (0..<values.count / places.count).map { $0 / columns }
-            return ImageGrid(columns: columns).draw(
-                values.map { Float(2 * ($0 - low) / (high - low) - 1) }, labels: rows, rows: 1 + (rows.last ?? 0),
-                height: shape.gridSizes[0], width: shape.gridSizes[1], channels: 1)
+    /// Adds the figures of showers, if there are enough of them. Rank 0 gets their histograms. Collective.
+    private func compareShowers(
+        _ sets: HeldOutSets, in calorimeter: Calorimeter, _ stage: EvaluationStage, into result: inout ArrayResult
+    ) throws -> [ReportContents.Distribution] {
+        // A rank describes only the showers that its own tests need.
+        lazy var comparison = ShowerComparison(calorimeter, data: sets.data.rows, seed: configuration.run.seed)
+        lazy var teacher = comparison.showers(sets.teacher.rows)
+        lazy var student = comparison.showers(sets.student.rows)
+        lazy var others = comparison.showers(sets.others.rows)
+        if sets.count >= ShowerComparison.fewestShowers {
+            let (names, showers) = (["teacher", "other_data", "student"], [{ teacher }, { others }, { student }])
+            // The challenge's classifiers of one set take as long as the strict judges of all.
+            let challenge = try showers.enumerated().map { turn, set in
+                try stage.ranks.test(turn) { try comparison.figures(of: set()) }
+            }
+            let strict = showers.map { set in stage.ranks.test(3) { comparison.strictFigures(of: set()) } }
+            result.challenge = Dictionary(uniqueKeysWithValues: zip(names, try challenge.map { try $0.get() }))
+            result.strictJudges = Dictionary(uniqueKeysWithValues: zip(names, try strict.map { try $0.get() }))
         }
+        return stage.isLead ? comparison.plots([("student", student), ("teacher", teacher)]) : []
     }
 
-    private static let mostHistograms = 100
     private static let noteOnKeptData =
         "The data's files are gone, so the real examples are those that the transform gives back from the prepared ones."
 
-    /// Looks for training examples among up to 1,000 of each set's `count` drawn ones, in the numbers that the networks learn.
-    private func copies(among sets: [[Float]], count: Int, _ prepared: PreparedArrays, _ split: HeldOutSplit) throws
-        -> [Copies]
-    {
-        let (width, count) = (prepared.channels, min(count, 1000))
-        func examples(_ indices: [Int]) throws -> Tensor {
-            Tensor(try prepared.rows(indices, places: prepared.transform.networkPlaces), Shape(indices.count, width))
-        }
-        let searched =
-            try sets.map { Tensor(Array($0.prefix(count * width)), Shape(count, width)) }
-            + [examples(split.heldOut.spread(count: count))]
-        var searches = searched.map(NearestExamples.init)
-        // A network that has learnt more examples than these has no room to remember them.
-        let training = split.training.spread(atMost: min(50_000, max(1000, (1 << 26) / width)))
-        for batch in training.indices.batches(ofRowsOf: max(width, count)) {
-            let learnt = try examples(Array(training[batch]))
-            for index in searches.indices { searches[index].add(training: learnt) }
-        }
-        return searches.dropLast().map { Copies($0, heldOut: searches[sets.count]) }
+    private func valueFields(of arrays: any ExampleSource) throws -> [Field] {
+        try (arrays as? ArrayExamples)?.arrays.valueFields ?? fields(of: savedTransform()).values
     }
 
-    private func judgedObservables(of arrays: any ExampleSource) throws -> ArrayObservables {
-        ArrayObservables(
-            try configuration.data.openCalorimeter(),
-            fields: try (arrays as? ArrayExamples)?.arrays.valueFields ?? fields(of: savedTransform()).values,
+    func judgedObservables(of arrays: any ExampleSource) throws -> ArrayObservables {
+        try ArrayObservables(
+            configuration.data.openCalorimeter(), fields: valueFields(of: arrays),
             sizes: configuration.network.arraySizes)
+    }
+
+    /// The shape that the data have, whichever the networks see. Nil for rows.
+    func judgedShape(of arrays: any ExampleSource) throws -> ExampleShape? {
+        let sizes = try (arrays as? ArrayExamples)?.arrays.sizes ?? savedTransform().sizes
+        let shape = ExampleShape(arraySizes: sizes)
+        if let calorimeter = try configuration.data.openCalorimeter() {
+            return ExampleShape(gridSizes: calorimeter.grid ?? [calorimeter.cellCount])
+        }
+        return try shape.gridSizes.isEmpty || valueFields(of: arrays).areColumns ? nil : shape
     }
 
     /// The fewest held-out examples for the Fréchet distance, and for a classifier that judges.
@@ -229,10 +183,7 @@ extension ArrayKind {
 
     /// Says which figures the evaluation leaves out, because there are too few examples.
     func noteOnFigures(of arrays: any ExampleSource) throws -> String? {
-        noteOnFigures(try judgedObservables(of: arrays), count: arrays.count)
-    }
-
-    private func noteOnFigures(_ observables: ArrayObservables, count: Int) -> String? {
+        let (observables, count) = (try judgedObservables(of: arrays), arrays.count)
         let heldOut = split(count: count).heldOut.count
         let (used, needs) = (min(configuration.evaluate.images, heldOut), needs(observables))
         let missing = [("the Fréchet distance", needs.distance), ("the comparison by a classifier", needs.classifier)]
@@ -243,6 +194,64 @@ extension ArrayKind {
             ? "it gets one in five of the data" : "evaluate.images allows no more"
         return "The evaluation has \(counted(used, "example")), because \(cure). It leaves figures out: "
             + missing.joined(separator: ", and ") + "."
+    }
+}
+
+extension [Field] {
+    /// True for a table, whose numbers are different quantities.
+    fileprivate var areColumns: Bool { allSatisfy { $0.width == 1 } }
+}
+
+/// The held-out examples, the samples for their conditions, and as many training examples.
+private struct HeldOutSets {
+    /// `rows` may be only the first, for the report.
+    typealias Examples = (observed: ObservedExamples, rows: [ArrayData.Row])
+
+    let count: Int
+    let data: Examples, others: Examples, teacher: Examples, student: Examples
+
+    /// Collective.
+    init(_ judged: JudgedArrays, _ judging: Judging, _ stage: EvaluationStage, areNeededWhole: Bool) throws {
+        let (places, width) = (judged.certifyingPlaces, stage.images.source.elementCount)
+        let kept = areNeededWhole ? places.count : min(places.count, max(3, (1 << 20) / width))
+        let conditions = places.map { judged.conditions[$0] }
+        func examples(_ evidence: [Evidence], _ values: [[Double]]) -> Examples {
+            (
+                judged.observer.observed(places.map { evidence[$0].observables }, conditions: conditions),
+                zip(values, conditions).map { ($0, $1) }
+            )
+        }
+        func decoded(_ numbers: [Float]) throws -> [[Double]] {
+            try judged.values(of: Tensor(numbers, Shape(kept, width)), 0..<kept, among: places)
+        }
+        let drawn = try stage.rows(of: judging.drawings, count: kept, width: width)
+        count = places.count
+        data = examples(judging.real, try judged.values(ofExamples: Array(judged.indices[..<kept])))
+        teacher = examples(judging.teacher, try decoded(drawn.teacher))
+        student = examples(judging.student, try decoded(drawn.student))
+
+        let learnt = judged.originals.searched.spread(count: places.count)
+        var (observables, given, rows): ([[Float]], [[Double]], [ArrayData.Row]) = ([], [], [])
+        for batch in learnt.indices.batches(ofRowsOf: width) {
+            let own = try judged.rows(Array(learnt[batch]))
+            observables += try zip(own, batch).map {
+                try judged.observer.observables(of: $0, number: $1, of: "the data")
+            }
+            given += own.map(\.conditions)
+            if areNeededWhole { rows += own }
+        }
+        others = (judged.observer.observed(observables, conditions: given), rows)
+    }
+
+    /// Those of the first 100 observables.
+    func histograms(_ names: [String]) -> [ReportContents.Curve] {
+        names.prefix(100).enumerated().map { index, name in
+            histogram(
+                name,
+                [("data", data), ("teacher", teacher), ("student", student)].map {
+                    ($0, $1.observed.observables.map { $0[index] })
+                })
+        }
     }
 }
 

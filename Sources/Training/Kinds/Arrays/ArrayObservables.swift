@@ -69,6 +69,17 @@ struct ArrayObservables {
         } + channels.flatMap { variation(example.values[$0]) }
     }
 
+    /// The places of the numbers that the observables have only in sums.
+    var summedPlaces: [Int] { Set(parts.filter { $0.places.count > 1 }.flatMap(\.places)).sorted() }
+
+    /// What else the judges get to know of a shower: how its cells are hit together, and the hits and radii of each layer.
+    func statistics(_ example: ArrayData.Row) -> [Float] {
+        guard let showers else { return [] }
+        let cells = example.values.map { Float($0) }
+        let layers = showers.moments(cells: cells[...]).flatMap { [$0.sparsity, $0.radius.centre, $0.radius.width] }
+        return showers.neighbours(cells: cells) + layers.map { Float($0) }
+    }
+
     /// The standard deviation of some values, and the mean difference between neighbours in a row.
     private func variation(_ values: ArraySlice<Double>) -> [Double] {
         let mean = values.reduce(0, +) / Double(values.count)

@@ -30,7 +30,7 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     @OrNull package var frechetDistanceOfData: Double?
     /// How well a classifier tells the student's examples from the teacher's.
     @OrNull package var studentAgainstTeacher: Certificate.Separability?
-    /// The number of examples from each generator, and of held-out data.
+    /// The number of examples from each generator, and of held-out data, in all figures but the verdict.
     package let examples: Int
     /// The seed of the generated examples.
     package let seed: UInt64
@@ -38,6 +38,8 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     package var challenge: [String: ChallengeFigures]?
     /// Stricter figures of the same.
     package var strictJudges: [String: StrictFigures]?
+    /// Nil if there are too few examples.
+    package var verdict: Judgement?
     /// Says which figures need more examples; empty if none do.
     private var note = ""
 
@@ -51,7 +53,7 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case teacher, student, examples, seed
+        case teacher, student, examples, seed, verdict
         case frechetDistanceOfData = "frechet_distance_of_data"
         case studentAgainstTeacher = "student_against_teacher"
         case challenge = "calochallenge"
@@ -62,37 +64,31 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
 extension ArrayResult {
     /// The row `other data` compares real examples with other real ones. So it shows what chance alone gives.
     ///
-    ///                  network calls   Fréchet distance     AUC
-    ///     other data                             0.0120   0.501
-    ///     teacher                 35             0.0510   0.532
-    ///     student                  1             0.0630   0.541
+    ///                  network calls   Fréchet distance
+    ///     other data                             0.0120
+    ///     teacher                 35             0.0510
+    ///     student                  1             0.0630
     package var summary: EvaluationSummary {
         func figure(_ value: Double?) -> String { value.map(NumberText.figure) ?? "–" }
-        func share(_ value: Double?) -> String { value.map(NumberText.share) ?? "–" }
         func row(_ name: String, _ generator: Generator) -> [String] {
             [
                 name, NumberText.count(generator.networkCalls), figure(generator.frechetDistance),
-                share(generator.certificate?.separability.auc),
             ] + (challenge?[name]?.cells ?? [])
         }
         var summary = EvaluationSummary(
             table: [
-                ["", "network calls", "Fréchet distance", "AUC"] + (challenge == nil ? [] : ChallengeFigures.titles),
-                ["other data", "", figure(frechetDistanceOfData), share(student.certificate?.noiseFloor.auc)]
+                ["", "network calls", "Fréchet distance"] + (challenge == nil ? [] : ChallengeFigures.titles),
+                ["other data", "", figure(frechetDistanceOfData)]
                     + (challenge?["other_data"]?.cells ?? []),
                 row("teacher", teacher),
                 row("student", student),
-            ], findings: student.certificate?.findings(on: "example") ?? [], note: note)
+            ], note: note)
         if let strictJudges {
             summary.remarks += StrictFigures.lines(
                 [("student", "student"), ("teacher", "teacher"), ("other data", "other_data")].compactMap { name, key in
                     strictJudges[key].map { (name, $0) }
                 })
         }
-        if let advice = student.certificate?.advice(besideTeacher: teacher.certificate) {
-            summary.remarks.append(advice)
-        }
-        if let copies = student.copies { summary.remarks.append(copies.finding(on: "student")) }
         if let copies = teacher.copies, copies.areFound { summary.remarks.append(copies.finding(on: "teacher")) }
         return summary
     }

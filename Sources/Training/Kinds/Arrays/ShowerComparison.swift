@@ -40,28 +40,25 @@ package struct StrictFigures: Codable, Sendable, Equatable {
     package let features: Double, neighbours: Double
     package let energies: [Energy]
 
-    /// What the judges find among `count` showers of each kind, beyond chance.
-    ///
-    /// Formula: for equal distributions, an AUC has the variance 1 / (6 count), and twice that if its two folds err alike.
-    func differences(count: Int) -> [String] {
-        [("standardised features", features), ("neighbouring cells", neighbours)]
-            .filter { $1 > 0.5 + 3 / Double(3 * count).squareRoot() }
-            .sorted { $0.1 > $1.1 }.map { "\($0), which a strict judge tells apart with AUC \(NumberText.share($1))" }
+    /// As judges of a verdict, if each set had `count` showers.
+    func opinions(count: Int) -> [Verdict.Opinion] {
+        [("standardised features", features), ("neighbouring cells", neighbours)].map {
+            .init(judge: "network on " + $0, auc: $1, examples: count / 2)
+        }
     }
 
-    /// A line for each judge, with the AUC of each of these named sets.
+    /// A line for each energy, with the AUC of each of these named sets.
     static func lines(_ sets: [(name: String, figures: StrictFigures)]) -> [String] {
         func line(_ judge: String, _ auc: (StrictFigures) -> Double?) -> String {
             let found = sets.compactMap { name, figures in auc(figures).map { "\(name) \(NumberText.share($0))" } }
             return "AUC on \(judge): \(found.joined(separator: ", "))."
         }
-        return [line("standardised features", \.features), line("neighbouring cells", \.neighbours)]
-            + (sets.first?.figures.energies ?? []).map { energy in
-                let range = Set([energy.lowest, energy.highest]).sorted().map { NumberText.figure($0) }
-                return line("standardised features at \(range.joined(separator: " to ")) MeV") { figures in
-                    figures.energies.first { $0.lowest == energy.lowest }?.features
-                }
+        return (sets.first?.figures.energies ?? []).map { energy in
+            let range = Set([energy.lowest, energy.highest]).sorted().map { NumberText.figure($0) }
+            return line("standardised features at \(range.joined(separator: " to ")) MeV") { figures in
+                figures.energies.first { $0.lowest == energy.lowest }?.features
             }
+        }
     }
 }
 

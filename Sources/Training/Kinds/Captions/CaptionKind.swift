@@ -31,6 +31,10 @@ package struct CaptionKind: PictureKind {
         return examples.hasImages ? min(examples.count, most) + min(leftOut, most) : 0
     }
 
+    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
+        JudgedPictures.plan(configuration, examples)
+    }
+
     /// Lets teacher and student draw captions of the data, and compares each result with all pictures of the data.
     ///
     /// They draw up to `evaluate.images` captions of the training, and as many that were left out of it.
@@ -43,7 +47,9 @@ package struct CaptionKind: PictureKind {
         let pictures = Dictionary(grouping: (learnt.captions + leftOut.captions).enumerated(), by: \.element)
         let own = captions.map { pictures[$0, default: []].map(\.offset) }
         let width = learnt.elementCount
-        let drawn = try stage.draw(Condition(captions: captions), width: width)
+        let judged = try JudgedPictures(stage.images, indices: known, configuration)
+        let judging = try Judging(stage, judged, condition: Condition(captions: captions))
+        let drawn = try stage.rows(of: judging.drawings, count: captions.count, width: width)
         let sheets = try sampleSheet(of: learnt).map(stage.draw) ?? []
 
         func measure(_ drawn: [Float], networkCalls: Int) throws -> CaptionResult.Generator {
@@ -76,8 +82,12 @@ package struct CaptionKind: PictureKind {
         let student = try stage.ranks.test(1) {
             try measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
         }
-        let result = CaptionResult(teacher: try teacher.get(), student: try student.get(), seed: configuration.run.seed)
-        if stage.isLead { try stage.finish(result) { sheets } }
+        var result = CaptionResult(teacher: try teacher.get(), student: try student.get(), seed: configuration.run.seed)
+        result.verdict = try judging.judgement(copies: judging.copies())
+        guard stage.isLead else { return }
+        try stage.finish(result, verdict: result.verdict) {
+            $0.grids = try sheets + judged.nearestSheet(judging, stage.samples)
+        }
     }
 
     /// Returns at most `evaluate.images` images of the folder `held-out` inside the data's folder. No network learns

@@ -50,6 +50,8 @@ package struct CaptionResult: EvaluationResult, Codable, Equatable {
     package let teacher: Generator, student: Generator
     /// The seed of the pictures.
     package let seed: UInt64
+    /// Nil if there are too few examples.
+    package var verdict: Judgement?
 
     package init(teacher: Generator, student: Generator, seed: UInt64) {
         (self.teacher, self.student, self.seed) = (teacher, student, seed)

@@ -66,14 +66,22 @@ package struct ClassImageKind: PictureKind {
         return findings(on: source, missing: missing.isEmpty ? nil : missing.joined(separator: "; "))
     }
 
+    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
+        JudgedPictures.plan(configuration, examples)
+    }
+
     /// Measures the images of teacher and student against the data.
     package func evaluate(_ stage: EvaluationStage) throws {
         guard let judge = stage.judge else { preconditionFailure("ClassImageKind: a run without a classifier") }
         let source = stage.images.source
         let labels = requestedClasses(
             configuration.evaluate.images, like: source.labels, classes: configuration.network.classes)
-        let drawn = try stage.draw(
-            Condition(labels: labels), width: judge.generatedWidth, describe: judge.describeGenerated)
+        let judged = try JudgedPictures(
+            stage.images, indices: JudgedPictures.indices(with: labels, among: source.labels), configuration)
+        let judging = try Judging(stage, judged, condition: Condition(labels: labels))
+        let drawn = try stage.rows(
+            of: judging.drawings, count: labels.count, width: judge.generatedWidth, describe: judge.describeGenerated)
+        var verdict = try judging.judgement(copies: judging.copies())
         let real = try judge.describeData(stage.images, stage.ranks)
         let pretrained = (
             teacher: try judge.pretrainedDistance(of: drawn.teacher, to: stage.images, stage.ranks),
@@ -105,12 +113,15 @@ package struct ClassImageKind: PictureKind {
                     drawn.student, networkCalls: stage.generators.studentSampler.networkCalls, pretrained.student)
             }
         )
-        let (teacher, student) = (try tests.0.get(), try tests.1.get())
+        var (teacher, student) = (try tests.0.get(), try tests.1.get())
         guard stage.isLead else { return }
 
+        verdict?.join(
+            teacher: &teacher.certificate, student: &student.certificate,
+            count: min(labels.count, judge.heldOut.count / 2))
         let missingCertificate =
             student.certificate == nil ? MissingFigures.certificate(real: source.count, drawn: labels.count) : nil
-        let result = ClassImageResult(
+        var result = ClassImageResult(
             teacher: teacher, student: student,
             classifier: .init(
                 heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut),
@@ -123,7 +134,10 @@ package struct ClassImageKind: PictureKind {
             .compactMap(\.self),
             dinov2: pretrained.student == nil
                 ? nil : .init(model: configuration.evaluate.features, distanceOfData: pretrained.data))
-        try stage.finish(result) { try [dataSheet(stage)] + sheets }
+        result.verdict = verdict
+        try stage.finish(result, verdict: verdict) {
+            $0.grids = try [dataSheet(stage)] + sheets + judged.nearestSheet(judging, stage.samples)
+        }
     }
 
     /// The first images of each class, for the report.

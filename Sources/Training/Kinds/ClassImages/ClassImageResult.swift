@@ -115,6 +115,8 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
     /// Which figures are missing, and what they need. Nil if all are there.
     package let notes: [String]?
     package let dinov2: DINOv2?
+    /// Nil if there are too few examples.
+    package var verdict: Judgement?
 
     /// Creates a result, and computes the ratios.
     package init(
@@ -132,7 +134,7 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case teacher, student, classifier, features, seed, notes, dinov2
+        case teacher, student, classifier, features, seed, notes, dinov2, verdict
         case studentToTeacher = "student_to_teacher"
     }
 }
@@ -172,7 +174,6 @@ extension ClassImageResult {
         }
         return EvaluationSummary(
             table: table,
-            findings: student.certificate?.findings(on: "image") ?? [],
             highlights: [
                 .init(
                     NumberText.round(Double(calls.teacher) / Double(max(1, calls.student))) + "×",

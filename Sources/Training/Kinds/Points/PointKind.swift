@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
@@ -12,6 +13,7 @@ package struct PointKind: DataKind {
 
     package init(_ configuration: RunConfiguration) { self.configuration = configuration }
 
+    package let noun = ExampleNoun.point
     private static let mixture = GaussianMixture.eightModes
 
     package static func matches(_ configuration: RunConfiguration) -> Bool {

@@ -1,0 +1,92 @@
+import DMDFiles
+package import DMDTensors
+
+/// What the judges read of one example.
+package struct Evidence: Sendable {
+    /// The quantities by whose ``Examiner/names`` a verdict says what differs.
+    package let observables: [Float]
+    /// Further statistics, and the conditions.
+    let statistics: [Float]
+    /// A part of a series, map or volume, in the layout of ``Examiner/windowShape``; empty for a row.
+    let window: [Float]
+    /// Those of a pretrained network; empty unless the example is a picture or a map.
+    let features: [Float]
+}
+
+/// Turns examples into ``Evidence``. Real examples and samples go the same way.
+package struct Examiner {
+    /// An example as its owner gets it.
+    package struct Example {
+        let values: [Double], observables: [Float], statistics: [Float]
+
+        /// `observables` and `statistics` are what its kind of data knows about it. The conditions belong to the latter.
+        package init(values: [Double], observables: [Float] = [], statistics: [Float] = []) {
+            (self.values, self.observables, self.statistics) = (values, observables, statistics)
+        }
+    }
+
+    /// A pretrained network: from pictures `[N, H, W, 3]` of about unit variance to `count` numbers for each.
+    package typealias Features = (count: Int, of: (Tensor) -> [Float])
+
+    /// Those of the examples' own observables, and then those of their grid.
+    package let names: [String]
+    /// Nil for rows.
+    let grid: GridReader?
+    private let features: Features?
+    /// Of the four parts of the evidence.
+    private let widths: [Int]
+
+    /// `sample` has some real examples, which give the scales. Only a grid of two axes uses `features`.
+    ///
+    /// Traps: if the sample is empty.
+    package init(names: [String], grid layout: GridLayout?, sample: [Example], features: Features? = nil) {
+        grid = layout.map { GridReader($0, sample: sample.map(\.values)) }
+        self.names = names + (grid?.names ?? [])
+        self.features = layout?.sizes.count == 2 ? features : nil
+        let reading = grid?.read(sample[0].values, number: 0)
+        widths = [
+            self.names.count, sample[0].statistics.count + (reading?.statistics.count ?? 0),
+            reading?.window.count ?? 0, self.features?.count ?? 0,
+        ]
+    }
+
+    /// Height, width and channels.
+    var windowShape: [Int]? { grid?.layout.windowShape }
+
+    /// The numbers in the evidence of one example.
+    package var width: Int { widths.reduce(0, +) }
+
+    /// The evidence of some examples as finite numbers, `[N, width]`, which ranks can share. `numbers` choose their windows.
+    package func rows(of examples: [Example], numbers: some Sequence<Int>) -> [Float] {
+        let readings = zip(examples, numbers).map { grid?.read($0.values, number: $1) }
+        var seen: [Float] = []
+        if let features, let sides = grid?.layout.pictureSides {
+            for start in stride(from: 0, to: readings.count, by: 16) {
+                let batch = readings[start...].prefix(16)
+                seen += features.of(Tensor(batch.flatMap { $0?.picture ?? [] }, Shape([batch.count] + sides + [3])))
+            }
+        }
+        var rows: [Float] = []
+        for (index, (example, reading)) in zip(examples, readings).enumerated() {
+            rows += example.observables + (reading?.observables ?? [])
+            rows += example.statistics + (reading?.statistics ?? [])
+            rows += reading?.window ?? []
+            rows += seen[index * widths[3]..<(index + 1) * widths[3]]
+        }
+        return rows.map { $0.isNaN ? 0 : min(1e15, max(-1e15, $0)) }
+    }
+
+    /// The channels of some grids, each in its own standard deviations: `[N, numbers]`.
+    package func standardised(_ grids: [[Double]]) -> Tensor {
+        grids.map { grid?.standardised($0).flatMap(\.self) ?? [] }.matrix
+    }
+
+    /// Takes the result of ``rows(of:numbers:)`` apart.
+    package func evidence(in rows: [Float]) -> [Evidence] {
+        let places = widths.consecutiveRanges
+        return stride(from: 0, to: rows.count, by: width).map { start in
+            let parts = places.map { Array(rows[start + $0.lowerBound..<start + $0.upperBound]) }
+            return Evidence(observables: parts[0], statistics: parts[1], window: parts[2], features: parts[3])
+        }
+    }
+}

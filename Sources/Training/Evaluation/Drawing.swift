@@ -1,0 +1,43 @@
+import DMDDiffusion
+import DMDModels
+import DMDRuns
+import DMDTensors
+
+/// The samples of one generator for a condition. A rank keeps its first batches, because several tests read them.
+final class Drawing {
+    /// `teacher` or `student`.
+    let role: String
+    let networkCalls: Int
+    let condition: Condition
+    /// The time of this rank's fastest batch, for one example.
+    private(set) var secondsPerExample = Double.infinity
+
+    private let batches: BatchedDrawing, batch: Int
+    private let generate: BatchedDrawing.Generator
+    private var kept: [Int: Tensor] = [:]
+    private static let mostKeptNumbers = 1 << 25
+
+    init(
+        _ role: String, networkCalls: Int, _ condition: Condition, _ configuration: RunConfiguration,
+        generate: @escaping BatchedDrawing.Generator
+    ) {
+        (self.role, self.networkCalls, self.condition, self.generate) = (role, networkCalls, condition, generate)
+        batch = configuration.evaluate.batch
+        batches = BatchedDrawing(
+            Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise, batch: batch)
+    }
+
+    /// A batch of `evaluate.batch` samples, or its beginning.
+    ///
+    /// Throws: if one is not finite.
+    func images(_ range: Range<Int>) throws(NotFinite) -> Tensor {
+        let first = range.lowerBound
+        if let images = kept[first] { return images.samples(0..<range.count) }
+        let (whole, start) = (first..<min(condition.count, first + batch), monotonicSeconds())
+        let images = batches.images(whole, of: condition, generate)
+        secondsPerExample = min(secondsPerExample, (monotonicSeconds() - start) / Double(whole.count))
+        try NotFinite.check(images.elements, count: whole.count, first: first, of: role)
+        if kept.count * images.count < Self.mostKeptNumbers { kept[first] = images }
+        return images.samples(0..<range.count)
+    }
+}

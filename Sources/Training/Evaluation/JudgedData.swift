@@ -1,0 +1,44 @@
+import DMDDiffusion
+import DMDEvaluation
+import DMDModels
+import DMDTensors
+
+/// The real examples with which a verdict compares samples. Each has a *place*, from 0, and the sample of this place has its
+/// conditions. An *index* is the number of an example in the data.
+protocol JudgedData {
+    var examiner: Examiner { get }
+    /// The index of the example in each place.
+    var indices: [Int] { get }
+    /// The places whose examples may test the judges. None of them has helped to choose the student.
+    var certifyingPlaces: [Int] { get }
+    /// The indices among which copies are sought, and others, which show how near an example comes to them by chance.
+    var originals: (searched: [Int], others: [Int]) { get }
+
+    /// What the networks are told in order to draw for these places.
+    func condition(of places: [Int]) throws -> Condition
+
+    /// The values that people get of real examples, and of the part `range` of those that were drawn for `places`.
+    func values(ofExamples indices: [Int]) throws -> [[Double]]
+    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) throws -> [[Double]]
+
+    /// Such values with their observables and conditions. `origin` names them in an error, as in "the student".
+    func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example
+
+    /// The numbers in which copies are sought, `[N, numbers]`: those of real examples, and of the samples of the first places.
+    func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor
+    func searchedNumbers(of samples: Tensor) throws -> Tensor
+}
+
+extension GridLayout {
+    init?(_ shape: ExampleShape) { self.init(sizes: shape.gridSizes, channels: shape.channelPlaces) }
+}
+
+extension Examiner {
+    /// The examiner that looks at pictures and maps through the ResNet too.
+    init(names: [String], shape: ExampleShape?, sample: [Example]) throws {
+        let network = shape?.gridSizes.count == 2 ? try ResNet18() : nil
+        self.init(
+            names: names, grid: shape.flatMap { GridLayout($0) }, sample: sample,
+            features: network.map { (ResNet18.featureCount, $0.features) })
+    }
+}

@@ -1,0 +1,155 @@
+import DMDCoordination
+package import DMDEvaluation
+import DMDFiles
+import DMDRuns
+
+/// The verdicts of a run, and whether the distillation was worth it: `verdict` in `evaluation.json`.
+package struct Judgement: Codable, Sendable, Equatable {
+    /// A way to make samples.
+    package struct Generator: Codable, Sendable, Equatable {
+        /// `student` or `teacher`.
+        package let role: String
+        package let networkCalls: Int
+        package let verdict: Verdict
+        /// On one rank. It stays out of `evaluation.json`, which is the same whenever a run is repeated.
+        var secondsPerExample = 0.0
+
+        private enum CodingKeys: String, CodingKey {
+            case role, verdict
+            case networkCalls = "network_calls"
+        }
+    }
+
+    /// `otherData` is the verdict on real examples, which shows what chance alone gives.
+    package var student: Verdict, teacher: Verdict, otherData: Verdict
+    /// The real examples, and as many samples, from which the judges have learnt or by which they were tested.
+    package let examples: Int
+    /// Those of the student.
+    package let copies: Copies?
+    /// The student, and then the teacher with more and more calls. All are judged alike, on fewer examples.
+    package let comparison: [Generator]
+
+    private enum CodingKeys: String, CodingKey {
+        case student, teacher, examples, copies, comparison
+        case otherData = "other_data"
+    }
+
+    /// Takes over the findings of certificates on `count` examples, which then follow the verdicts.
+    mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int) {
+        func opinion(_ separability: Certificate.Separability?) -> [Verdict.Opinion] {
+            separability.map { [.init(judge: "network on observables", auc: $0.auc, examples: count / 2)] } ?? []
+        }
+        teacher = teacher.adding(opinion(ofTeacher?.separability), differences: ofTeacher?.differences ?? [])
+        student = student.adding(opinion(ofStudent?.separability), differences: ofStudent?.differences ?? [])
+        otherData = otherData.adding(opinion(ofStudent?.noiseFloor))
+        ofTeacher?.follow(teacher)
+        ofStudent?.follow(student)
+    }
+}
+
+extension Judgement {
+    /// What the advice must know about a run.
+    struct Circumstances {
+        let noun: ExampleNoun
+        var teacherIsGiven = false, hasCategories = false
+    }
+
+    var highlights: [EvaluationSummary.Highlight] {
+        let (own, whole) = (comparison[0], comparison[comparison.count - 1])
+        return [
+            .init(
+                NumberText.share(student.auc), "AUC of the strongest judge (0.5: like the data, 1: always told apart)"),
+            .init(
+                NumberText.share(teacher.auc), "the same for the teacher with \(counted(whole.networkCalls, "call"))"),
+            .init(NumberText.figure(whole.secondsPerExample / own.secondsPerExample) + "×", "as fast as that teacher"),
+        ]
+    }
+
+    ///                                   student   teacher   other data
+    ///     AUC of the strongest judge      0.683     0.671        0.507
+    ///       network on raw numbers        0.590     0.581        0.507
+    ///       boosted trees                 0.683     0.671        0.496
+    ///     distance                        0.120    0.0904       0.0113
+    ///     coverage                        0.951     0.955        0.968
+    func verdictSection(_ noun: ExampleNoun) -> EvaluationSummary.Section {
+        let verdicts = [student, teacher, otherData]
+        var table = [["", "student", "teacher", "other data"]]
+        table.append(["AUC of the strongest judge"] + verdicts.map { NumberText.share($0.auc) })
+        for judge in student.judges.map(\.judge) {
+            let opinions = verdicts.map { $0.judges.first { $0.judge == judge } }
+            table.append(["  " + judge] + opinions.map { $0.map { NumberText.share($0.auc) } ?? "–" })
+        }
+        table.append(["distance"] + verdicts.map { NumberText.figure($0.distance) })
+        table.append(["coverage"] + verdicts.map { NumberText.share($0.coverage) })
+        return .init(
+            title: "Are the samples like the data?",
+            sentences: [student.text(on: noun.plural)] + (copies.map { [$0.finding(on: "student")] } ?? []),
+            items: student.differences, table: table,
+            note:
+                "The judges had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
+                + "they had not learnt. The column \"other data\" compares real \(noun.plural) with each other: no generator can do "
+                + "better. A lower AUC and distance are better, and a higher coverage.")
+    }
+
+    ///               network calls   ms a sample     AUC   distance   coverage
+    ///     student               1        0.0120   0.611      0.120      0.951
+    ///     teacher               1        0.0120   1.000       41.3      0.002
+    func worthSection(_ run: Circumstances) -> EvaluationSummary.Section {
+        let rows = comparison.map {
+            [
+                $0.role, NumberText.count($0.networkCalls), NumberText.figure(1000 * $0.secondsPerExample),
+                NumberText.share($0.verdict.auc), NumberText.figure($0.verdict.distance),
+                NumberText.share($0.verdict.coverage),
+            ]
+        }
+        let count = JudgingPlan.comparedCount(of: examples)
+        return .init(
+            title: "Was it worth it? (on \(NumberText.count(count)) \(run.noun.plural))",
+            sentences: [worth] + (advice(run).map { [$0] } ?? []),
+            table: [["", "network calls", "ms a sample", "AUC", "distance", "coverage"]] + rows,
+            note:
+                "Judges with fewer examples find less, so compare these AUCs only with each other. Times are those of one rank."
+        )
+    }
+
+    /// Names the fewest calls with which the teacher is as good as the student.
+    var worth: String {
+        let (own, teachers) = (comparison[0], comparison.dropFirst())
+        let equal = teachers.first { !$0.verdict.isWorse(than: own.verdict) }
+        let rival = equal ?? comparison[comparison.count - 1]
+        let calls = counted(rival.networkCalls, "call")
+        let ratio = NumberText.figure(rival.secondsPerExample / own.secondsPerExample)
+        guard equal != nil else {
+            return "The student is nearer to the data than its teacher with \(calls), and \(ratio) times as fast."
+        }
+        let fact =
+            "With \(calls), the teacher is \(own.verdict.isWorse(than: rival.verdict) ? "better than" : "about as good as") the student"
+        return rival.networkCalls <= own.networkCalls
+            ? fact + ", so the distillation has gained nothing." : fact + ", and takes \(ratio) times as long."
+    }
+
+    /// What would bring the student nearer to the data; nil if it is near.
+    func advice(_ run: Circumstances) -> String? {
+        if copies?.areFound == true {
+            return "Against copies, give it more \(run.noun.plural), or train for a shorter time."
+        }
+        guard !student.passes, student.auc > 0.55 else { return nil }
+        if student.isWorse(than: teacher) {
+            return
+                "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more calls."
+        }
+        if run.teacherIsGiven {
+            return
+                "The teacher is no nearer to the data. If your own sampler gets better samples from it, compare teacher.sampler and "
+                + "evaluate.teacherHeunSteps with yours, and check that these are the data that it has learnt."
+        }
+        if run.hasCategories {
+            return
+                "The teacher is no nearer to the data, and more time does little for categories. Leave out columns that follow from "
+                + "others, and name the categories that must be right in data.conditions."
+        }
+        return
+            "The teacher is no nearer to the data, so both need a larger network or more training: begin again (--fresh) with more "
+            + "--minutes or cores."
+    }
+}

@@ -1,0 +1,57 @@
+import DMDDiffusion
+import DMDEvaluation
+import DMDModels
+
+/// How much work a verdict is. Rules and forecasts read it before a run.
+package struct JudgingPlan: Sendable, Equatable {
+    /// The most real examples that the judges get, whatever `evaluate.images` says.
+    package let mostExamples: Int
+    /// What one core takes to make the evidence of an example, and what the judges take for a pair.
+    private let evidenceSeconds: Double, trialSeconds: Double
+    /// Those of the teacher's short samplers.
+    private let fewCalls: [Int]
+
+    /// `shape` is nil for rows. `width` counts the numbers of an example, and each class of a column.
+    ///
+    /// The times are those of a slow core, a Xeon at 2 GHz.
+    init(_ configuration: RunConfiguration, shape: ExampleShape?, width: Int, mostExamples: Int) {
+        let grid = shape.flatMap { GridLayout($0) }
+        let pixels = grid?.sizes.count == 2 ? grid?.pictureSides.reduce(1, *) ?? 0 : 0
+        evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)
+        trialSeconds = grid.map { 1.2e-3 + 8e-7 * Double($0.windowShape.reduce(1, *)) } ?? 3e-4 + 3e-6 * Double(width)
+        (self.mostExamples, fewCalls) = (mostExamples, configuration.fewStepSamplers.map { $0[0].networkCalls })
+    }
+
+    /// How many of the examples also serve to compare the student with a few calls of its teacher.
+    static func comparedCount(of count: Int) -> Int { min(count, max(150, count / 5)) }
+
+    /// The teacher's calls for that comparison, if each generator draws `images` examples.
+    package func furtherCalls(images: Int) -> Int {
+        Self.comparedCount(of: min(images, mostExamples)) * fewCalls.reduce(0, +)
+    }
+
+    /// The time without any drawing. All ranks share the evidence, but a single one holds a trial.
+    package func seconds(images: Int, ranks: Int) -> Double {
+        let count = min(images, mostExamples)
+        let compared = Self.comparedCount(of: count)
+        let pairs = max(count, (5 * count / 2 + (fewCalls.count + 2) * compared) / ranks)
+        return Double(3 * count + fewCalls.count * compared) * evidenceSeconds / Double(ranks) + Double(pairs)
+            * trialSeconds
+    }
+}
+
+extension RunConfiguration {
+    /// For each of 1, 2, 4 and 8 steps that are fewer than the teacher's own: the samplers with which somebody would try them.
+    var fewStepSamplers: [[any TeacherSampler]] {
+        let makesOneCallEach = teacher.sampler == .ddim || teacher.sampler == .dpmSolver
+        var multistep = teacher
+        multistep.sampler = .multistep
+        let longer = [2, 4, 8].map { steps in
+            ([multistep] + (makesOneCallEach ? [teacher] : [])).map {
+                $0.makeSampler(steps: steps, guidance: evaluate.teacherGuidance)
+            }
+        }
+        let single: any TeacherSampler = EvenDDIMSampler(steps: 1, guidance: Float(evaluate.teacherGuidance))
+        return ([[single]] + longer).filter { $0[0].networkCalls < teacherSampler.networkCalls }
+    }
+}

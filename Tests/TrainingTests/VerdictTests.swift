@@ -1,0 +1,171 @@
+import DMDCoordination
+import DMDEvaluation
+import DMDModels
+import DMDTensors
+import Foundation
+import Testing
+
+@testable import DMDTraining
+
+/// Verdicts on examples with planted faults.
+struct VerdictTests {
+    private static func normal(_ count: Int, _ width: Int, seed: UInt64) -> [[Float]] {
+        let all = RandomStream(seed: seed, purpose: .checkNoise).normal(Shape(count, width), step: 0, firstSample: 0)
+        return (0..<count).map { all.samples($0..<$0 + 1).elements }
+    }
+
+    /// Mass and width are correlated, the spread of the angle grows with the charge, and 1% are muons, which lie deep.
+    private static func rows(_ count: Int, seed: UInt64) -> [[Float]] {
+        normal(count, 6, seed: seed).map { (z: [Float]) -> [Float] in
+            let muon: Float = z[4] > 2.326 ? 1 : 0
+            return [exp(z[0]), z[0] + z[1], z[2], z[3] * exp(z[2]), muon, z[5] + 20 * muon]
+        }
+    }
+
+    /// Sums of noise along each row.
+    private static func maps(_ count: Int, seed: UInt64) -> [[Double]] {
+        normal(count, 256, seed: seed).map { noise in
+            noise.reduce(into: []) { $0.append(Double($1) + ($0.count % 16 == 0 ? 0 : $0[$0.count - 1])) }
+        }
+    }
+
+    private static func verdict(_ sets: [[Examiner.Example]], names: [String], shape: ExampleShape?, seed: UInt64)
+        throws -> Verdict
+    {
+        let examiner = try Examiner(names: names, shape: shape, sample: sets[0])
+        let evidence = sets.map { examiner.evidence(in: examiner.rows(of: $0, numbers: 0...)) }
+        let trial = Trial(examiner, real: evidence[0], samples: evidence[1], testedCount: sets[0].count / 3)
+        return trial.verdict(seed: seed).adding(differences: trial.differences())
+    }
+
+    private static func verdict(rows samples: [[Float]], seed: UInt64 = 0) throws -> Verdict {
+        try verdict(
+            [rows(samples.count, seed: 100 + seed), samples].map { $0.map { .init(values: [], observables: $0) } },
+            names: ["mass", "width", "charge", "angle", "kind = muon", "depth"], shape: nil, seed: seed)
+    }
+
+    private static func verdict(maps samples: [[Double]], seed: UInt64 = 0) throws -> Verdict {
+        try verdict(
+            [maps(samples.count, seed: 100 + seed), samples].map { $0.map { .init(values: $0) } }, names: [],
+            shape: ExampleShape(gridSizes: [16, 16]), seed: seed)
+    }
+
+    @Test("Real examples are called different in at most 1 of 20 seeds", arguments: [false, true])
+    func realAgainstReal(areMaps: Bool) throws {
+        let verdicts = try (0..<20 as Range<UInt64>).map {
+            try areMaps
+                ? Self.verdict(maps: Self.maps(90, seed: $0), seed: $0)
+                : Self.verdict(rows: Self.rows(600, seed: $0), seed: $0)
+        }
+        #expect(verdicts.count { !$0.passes } <= 1)
+        // The expectations are 0 and 1 - 2⁻⁵; the limits are several standard errors of these means.
+        #expect(abs(verdicts.map(\.distance).reduce(0, +) / 20) < 0.3)
+        #expect(abs(verdicts.map(\.coverage).reduce(0, +) / 20 - 0.97) < 0.03)
+    }
+
+    @Test("The strongest judge comes near the best possible AUC")
+    func shift() throws {
+        // A shift by one standard deviation gives Φ(1 / √2) = 0.760, with a standard error of 0.009 here.
+        let verdict = try Self.verdict(rows: Self.rows(4500, seed: 1).map { $0.dropLast() + [$0[5] + 1] })
+        #expect((0.72...0.785).contains(verdict.auc) && verdict.auc == verdict.judges.map(\.auc).max())
+        #expect(verdict.text(on: "rows").hasPrefix("A classifier tells the student's rows from real ones with AUC 0.7"))
+    }
+
+    @Test("Boosted trees find a column that has too few digits")
+    func spikes() throws {
+        let verdict = try Self.verdict(
+            rows: Self.rows(3000, seed: 1).map { $0.dropLast() + [(10 * $0[5]).rounded() / 10] })
+        #expect(verdict.judge == "boosted trees" && verdict.auc > 0.65)
+    }
+
+    @Test(
+        "Two columns that are shuffled against each other are named",
+        arguments: [(1, "mass and width have a rank correlation of"), (3, "charge and angle depend on each other")])
+    func shuffledColumns(column: Int, words: String) throws {
+        var rows = Self.rows(900, seed: 1)
+        for (place, other) in rows.reversed().enumerated() { rows[place][column] = other[column] }
+        let verdict = try Self.verdict(rows: rows)
+        #expect(!verdict.passes && verdict.differences.map { $0.hasPrefix(words) } == [true], "\(verdict.differences)")
+    }
+
+    @Test("A lost class of 1% is named, and so is the range in which it lies")
+    func lostClass() throws {
+        let verdict = try Self.verdict(rows: Self.rows(3000, seed: 1).filter { $0[4] == 0 })
+        #expect(verdict.differences.contains { $0.hasPrefix("kind = muon is in 0% of the samples") })
+        #expect(verdict.differences.contains { $0.hasPrefix("no sample has depth from") })
+        #expect(!verdict.passes && verdict.text(on: "rows").contains("but other tests do"))
+    }
+
+    @Test("Blurred maps are called so, and more blur is further away when the AUC no longer tells")
+    func blur() throws {
+        let verdicts = try [0.25, 0.5].map { (share: Double) in
+            try Self.verdict(
+                maps: Self.maps(300, seed: 1).map { map in
+                    map.indices.map { (place: Int) -> Double in
+                        (1 - share) * map[place] + share * map[(place + 16) % 256]
+                    }
+                })
+        }
+        #expect(
+            verdicts[0].differences.contains { $0.hasSuffix("so samples are blurred") }, "\(verdicts[0].differences)")
+        #expect(
+            verdicts[1].judges.count == 5 && verdicts[1].judges.allSatisfy { $0.auc > 0.9 }, "\(verdicts[1].judges)")
+        #expect(verdicts[0].isSaturated && verdicts[1].isWorse(than: verdicts[0]))
+    }
+
+    // MARK: - Words
+
+    private static func verdict(auc: Double, examples: Int = 2000, distance: Double = 1) -> Verdict {
+        Verdict([.init(judge: "trees", auc: auc, examples: examples)], distance: distance, coverage: 0.9)
+    }
+
+    /// The teacher has 1, 2, 4 and more calls.
+    private static func judgement(student: Verdict, teacher: [Verdict]) -> Judgement {
+        Judgement(
+            student: student, teacher: teacher[teacher.count - 1], otherData: verdict(auc: 0.5), examples: 6000,
+            copies: nil,
+            comparison: [.init(role: "student", networkCalls: 1, verdict: student, secondsPerExample: 1)]
+                + teacher.enumerated().map {
+                    .init(role: "teacher", networkCalls: 1 << $0, verdict: $1, secondsPerExample: exp2(Double($0)))
+                })
+    }
+
+    @Test("Where no difference is found, the verdict says how large a one it would have found")
+    func power() {
+        // 0.5 + (3.09 + 0.84) √((2n + 1) / 12n²).
+        let (many, few) = (
+            Self.verdict(auc: 0.51).text(on: "rows"), Self.verdict(auc: 0.6, examples: 40).text(on: "rows")
+        )
+        #expect(many.hasPrefix("No difference was found between") && many.contains("an AUC of 0.54 or more"))
+        #expect(few.contains("too few to trust that") && few.contains("an AUC of 0.76 or more"))
+    }
+
+    @Test("The report names the fewest calls with which the teacher is as good as the student")
+    func worth() {
+        func worth(_ student: Double, _ teacher: [Double]) -> String {
+            Self.judgement(student: Self.verdict(auc: student), teacher: teacher.map { Self.verdict(auc: $0) }).worth
+        }
+        #expect(
+            worth(0.7, [1, 0.9, 0.705, 0.6])
+                == "With 4 calls, the teacher is about as good as the student, and takes 4.00 times as long.")
+        #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
+        #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))
+        let far = [9.0, 50, 20, 5].map { Self.verdict(auc: 1, distance: $0) }
+        #expect(
+            Self.judgement(student: far[0], teacher: Array(far[1...])).worth.hasPrefix(
+                "With 4 calls, the teacher is better"))
+    }
+
+    @Test("The advice depends on the teacher, and a good student gets none")
+    func advice() {
+        func advice(_ student: Double, _ teacher: Double, _ run: Judgement.Circumstances = .init(noun: .row)) -> String
+        {
+            Self.judgement(student: Self.verdict(auc: student), teacher: [Self.verdict(auc: teacher)]).advice(run) ?? ""
+        }
+        #expect(
+            advice(0.51, 0.9).isEmpty && advice(0.8, 0.6).contains("distil for longer")
+                && advice(0.8, 0.8).contains("--fresh"))
+        #expect(advice(0.8, 1, .init(noun: .row, teacherIsGiven: true)).contains("teacher.sampler"))
+        #expect(advice(0.86, 0.86, .init(noun: .row, hasCategories: true)).contains("data.conditions"))
+    }
+}
