@@ -32,6 +32,8 @@ package struct Examiner {
     package let names: [String]
     /// Nil for rows.
     let grid: GridReader?
+    /// Empty for grids.
+    private let columns: [ValueScale]
     private let features: Features?
     /// Of the four parts of the evidence.
     private let widths: [Int]
@@ -41,6 +43,8 @@ package struct Examiner {
     /// Traps: if the sample is empty.
     package init(names: [String], grid layout: GridLayout?, sample: [Example], features: Features? = nil) {
         grid = layout.map { GridReader($0, sample: sample.map(\.values)) }
+        columns =
+            layout != nil ? [] : sample[0].values.indices.map { place in ValueScale(sample.map { $0.values[place] }) }
         self.names = names + (grid?.names ?? [])
         self.features = layout?.sizes.count == 2 ? features : nil
         let reading = grid?.read(sample[0].values, number: 0)
@@ -76,9 +80,11 @@ package struct Examiner {
         return rows.map { $0.isNaN ? 0 : min(1e15, max(-1e15, $0)) }
     }
 
-    /// The channels of some grids, each in its own standard deviations: `[N, numbers]`.
-    package func standardised(_ grids: [[Double]]) -> Tensor {
-        grids.map { grid?.standardised($0).flatMap(\.self) ?? [] }.matrix
+    /// Examples as points between which a distance makes sense, `[N, numbers]`: the standardised channels of a grid, or the ranks in
+    /// each column of a row.
+    package func points(_ examples: [[Double]]) -> Tensor {
+        if let grid { return examples.map { grid.standardised($0).flatMap(\.self) }.matrix }
+        return examples.map { row in zip(columns, row).map { $0.rank(of: $0.standardised($1)) } }.matrix
     }
 
     /// Takes the result of ``rows(of:numbers:)`` apart.

@@ -34,7 +34,7 @@ struct NamedDifferences {
     // MARK: - Rare values
 
     /// Classes, values and ranges that the samples lack. A lost class of 1% raises no AUC above 0.505.
-    func missingValues(butInLast skipped: Int = 0) -> [String] {
+    func missingValues(butInLast skipped: Int) -> [String] {
         Self.largest(
             names.indices.dropLast(skipped).compactMap { index in
                 var tally: [Float: SIMD2<Int>] = [:]

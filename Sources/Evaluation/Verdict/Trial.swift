@@ -62,8 +62,13 @@ package struct Trial {
         let tests = NamedDifferences(
             names: examiner.names, real: real.map(\.observables).transposed,
             samples: samples.map(\.observables).transposed)
-        guard let grid = examiner.grid else { return tests.missingValues() + tests.dependences() }
-        return tests.distributions(ofLast: grid.names.count) + tests.missingValues(butInLast: grid.names.count)
+        let ofGrid = examiner.grid?.names.count ?? 0
+        let found = [
+            ofGrid > 0 ? tests.distributions(ofLast: ofGrid) : tests.dependences(),
+            tests.missingValues(butInLast: ofGrid),
+        ]
+        // A terminal shows only the first few.
+        return found.compactMap(\.first) + found.flatMap { $0.dropFirst() }
     }
 
     private func input(_ part: (Evidence) -> [Float]) -> JudgeInput {

@@ -69,7 +69,7 @@ extension Judgement {
     ///     AUC of the strongest judge      0.683     0.671        0.507
     ///       network on raw numbers        0.590     0.581        0.507
     ///       boosted trees                 0.683     0.671        0.496
-    ///     distance                        0.120    0.0904       0.0113
+    ///     distance                        0.120     0.090        0.011
     ///     coverage                        0.951     0.955        0.968
     func verdictSection(_ noun: ExampleNoun) -> EvaluationSummary.Section {
         let verdicts = [student, teacher, otherData]
@@ -79,7 +79,7 @@ extension Judgement {
             let opinions = verdicts.map { $0.judges.first { $0.judge == judge } }
             table.append(["  " + judge] + opinions.map { $0.map { NumberText.share($0.auc) } ?? "–" })
         }
-        table.append(["distance"] + verdicts.map { NumberText.figure($0.distance) })
+        table.append(["distance"] + verdicts.map { NumberText.share($0.distance) })
         table.append(["coverage"] + verdicts.map { NumberText.share($0.coverage) })
         return .init(
             title: "Are the samples like the data?",
@@ -93,12 +93,12 @@ extension Judgement {
 
     ///               network calls   ms a sample     AUC   distance   coverage
     ///     student               1        0.0120   0.611      0.120      0.951
-    ///     teacher               1        0.0120   1.000       41.3      0.002
+    ///     teacher               1        0.0120   1.000     41.300      0.002
     func worthSection(_ run: Circumstances) -> EvaluationSummary.Section {
         let rows = comparison.map {
             [
                 $0.role, NumberText.count($0.networkCalls), NumberText.figure(1000 * $0.secondsPerExample),
-                NumberText.share($0.verdict.auc), NumberText.figure($0.verdict.distance),
+                NumberText.share($0.verdict.auc), NumberText.share($0.verdict.distance),
                 NumberText.share($0.verdict.coverage),
             ]
         }

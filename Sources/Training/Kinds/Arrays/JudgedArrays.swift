@@ -68,17 +68,17 @@ struct JudgedArrays: JudgedData {
         try observer.example((values, conditions[place]), number: place, of: origin)
     }
 
-    /// Copies are sought in the numbers that the networks learn. But whitened grids are mostly grain, and the nearest one is always
-    /// the smoothest.
-    private var searchesValues: Bool { observer.shape != nil && kind.configuration.data.whitening > 0 }
+    /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
+    /// does not look near.
+    private var searchesValues: Bool { kind.configuration.data.whitening > 0 }
 
     func searchedNumbers(of samples: Tensor) throws -> Tensor {
         let places = 0..<samples.shape[0]
-        return searchesValues ? examiner.standardised(try values(of: samples, places, among: Array(places))) : samples
+        return searchesValues ? examiner.points(try values(of: samples, places, among: Array(places))) : samples
     }
 
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
-        if searchesValues { return examiner.standardised(try values(ofExamples: indices)) }
+        if searchesValues { return examiner.points(try values(ofExamples: indices)) }
         return Tensor(
             try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.channels))
     }
