@@ -57,8 +57,7 @@ class Trial:
             samples = {role: self.sample(role, len(real.unseen)) for role in ("teacher", "student")}
             scores = judges.compare(self.data.kind, real, samples)
             sheets.draw(self.data.kind, {"unseen": real.unseen, **samples}, self.folder / "samples.png")
-            certificate = json.loads((self.run / "evaluation.json").read_text())["student"].get("certificate") or {}
-            verdict = certificate.get("verdict") or {}
+            verdict = json.loads((self.run / "evaluation.json").read_text()).get("verdict", {}).get("student", {})
             counts = len(real.training), len(real.unseen)
             save(Result(scores, *counts, timing, verdict.get("auc"), verdict.get("judge")), record)
         return Result.from_json(record.read_text())
