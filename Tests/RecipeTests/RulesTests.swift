@@ -174,6 +174,18 @@ struct RulesTests {
         #expect((run.teacher.steps == 1500) == !given.isEmpty)
     }
 
+    @Test("The evaluation gets as many examples as fit into a tenth of the time")
+    func evaluationLength() throws {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        let plan = try #require(try run.kind.judgingPlan(of: run.kind.open()))
+        (pace.distil, pace.call, pace.judging) = (0.1, 1e-3, plan)
+        Rules.setLengths(&run, pace, exampleCount: 1797, Self.tenMinutes) { _ in false }
+        let images = run.evaluate.images
+        let calls = images * (run.teacherSampler.networkCalls + 1) + plan.furtherCalls(images: images)
+        let seconds = Double(calls) * pace.call + plan.seconds(images: images, ranks: run.launch.ranks)
+        #expect((30...60).contains(seconds), "\(seconds)")
+    }
+
     @Test("A short imitation pays for the teacher's samples in each step")
     func shortImitation() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())

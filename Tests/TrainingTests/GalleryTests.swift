@@ -19,7 +19,9 @@ struct GalleryTests {
 
     @Test("Three channels are red, green and blue, whether they come first or last")
     func colours() throws {
-        let colours: [[Double]] = (0..<1024).map { [Double($0 % 256), Double($0 % 128), Double(255 - $0 % 200)] }
+        let colours: [[Double]] = (0..<1024).map { (place: Int) -> [Int] in
+            [place % 256, place % 128, 255 - place % 200]
+        }.map { $0.map { Double($0) } }
         let expected = colours.map { $0.map { UInt8($0) } }
         #expect(try pixels(colours.flatMap(\.self), sizes: [32, 32, 3]) == expected)
         #expect(try pixels((0..<3).flatMap { channel in colours.map { $0[channel] } }, sizes: [3, 32, 32]) == expected)
@@ -33,7 +35,10 @@ struct GalleryTests {
 
     @Test("A table shows the columns that depend on each other first, and their names stay text")
     func pairs() {
-        let rows: [[Double]] = (0..<100).map { [Double($0), sin(Double($0 * $0)), Double($0 / 50)] }
+        let rows: [[Double]] = (0..<100).map { (row: Int) -> [Double] in
+            let x = Double(row)
+            return [x, sin(x * x), row < 50 ? 0 : 1]
+        }
         let gallery = ArrayGallery(
             shape: nil, fields: [Field(name: "<b>"), Field(name: "noise"), Field(name: "kind", words: ["<i>", "mu"])],
             data: rows, teacher: rows, student: rows, neighbours: [(rows[0], rows[99])])
