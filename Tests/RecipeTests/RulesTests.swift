@@ -165,7 +165,7 @@ struct RulesTests {
     func lengths(given: [String]) {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
         (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
-        Rules.setLengths(&run, pace, exampleCount: 1000, Self.tenMinutes, isGiven: given.contains)
+        Rules.setLengths(&run, pace, exampleCount: 10_000, Self.tenMinutes, isGiven: given.contains)
         let training =
             Double(run.teacher.steps) * 0.02 + pace.seconds(of: .imitate, steps: run.imitate.steps, run) + Double(
                 run.distil.studentUpdates)

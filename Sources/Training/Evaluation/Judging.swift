@@ -112,14 +112,14 @@ final class Judging {
     /// steps can cause.
     private func best(of samplers: [any TeacherSampler], at places: [Int]) throws -> (Drawing, [Evidence])? {
         let (condition, some) = (try data.condition(of: places), Array(places.prefix(64)))
-        let tried = samplers.map { stage.drawing(condition, with: $0) }.compactMap { drawing in
-            (try? evidence(of: drawing, at: some)).map {
-                (drawing, Nearness(real: some.map { real[$0] }, samples: $0).distance)
-            }
+        let drawings = samplers.map { stage.drawing(condition, with: $0) }
+        let distances = (drawings.count > 1 ? drawings : []).map { drawing in
+            (try? Nearness(real: some.map { real[$0] }, samples: evidence(of: drawing, at: some)))?.distance
+                ?? .infinity
         }
         // Ranks on other processors round differently, and all must decide alike.
-        let choice = try ranks.test(0) { tried.indices.min { tried[$0].1 < tried[$1].1 } }.get()
-        return choice.flatMap { try? (tried[$0].0, evidence(of: tried[$0].0, at: places)) }
+        let choice = try ranks.test(0) { distances.indices.min { distances[$0] < distances[$1] } ?? 0 }.get()
+        return try? (drawings[choice], evidence(of: drawings[choice], at: places))
     }
 
     // MARK: - Copies
