@@ -25,7 +25,7 @@ package struct Copies: Codable, Sendable, Equatable {
         (share, noiseFloor, compared) = (generated.copyShare, heldOut.copyShare, generated.compared)
         let mean = (share + noiseFloor) / 2
         let variance = mean * (1 - mean) * (1 / Double(generated.count) + 1 / Double(heldOut.count))
-        areFound = share > noiseFloor + 0.02 + 3 * variance.squareRoot()
+        areFound = share > noiseFloor + max(0.02, 3 * variance.squareRoot())
     }
 
     /// Their place among the differences of a ``Verdict``; empty unless copies are found.

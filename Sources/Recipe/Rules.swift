@@ -389,6 +389,8 @@ package enum Rules {
     private static let mostClassifierSteps = 4000.0
     /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
     private static let evaluationShare = 0.08
+    /// The figures of the CaloChallenge need so many. People expect them, even if a slow machine then exceeds the share.
+    private static let challengeShowers = 1000
 
     /// The lengths of the stages, so that the run ends with its budget. A stage whose key `isGiven` keeps its length, and the
     /// distillation gets the rest. `exampleCount` are those that the evaluation describes.
@@ -407,7 +409,9 @@ package enum Rules {
         if !isGiven("evaluate.images") {
             // Each rank holds the evidence of all examples.
             let most = min(exampleCount, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
-            run.evaluate.images = max(300, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
+            let affordsChallenge = Double(challengeShowers) * drawing <= evaluationShare / 2 * budget.seconds
+            let least = pace.comparison > 0 && affordsChallenge ? challengeShowers : 300
+            run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
         let evaluation =

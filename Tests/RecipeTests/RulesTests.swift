@@ -186,6 +186,16 @@ struct RulesTests {
         #expect((30...60).contains(seconds), "\(seconds)")
     }
 
+    @Test("Ten minutes give the challenge's figures enough showers, and one minute does without")
+    func challengeShowers() {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 2e-4, 0.06, 2000)
+        for (seconds, images) in [(600.0, 1000), (60, 300)] {
+            Rules.setLengths(&run, pace, exampleCount: 10_000, Budget(seconds: seconds, cores: 2)) { _ in false }
+            #expect(run.evaluate.images == images)
+        }
+    }
+
     @Test("A short imitation pays for the teacher's samples in each step")
     func shortImitation() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
