@@ -56,6 +56,12 @@ struct TextGuessTests {
         #expect(guessed.settings == "read with data.separator comma, data.header 1, data.decimalMark point")
     }
 
+    @Test("R's single column has its name, and not the numbers of the rows", arguments: [" ", "\t"])
+    func singleColumnOfR(separator: String) throws {
+        let table = try Table("\"energy\"", [(1...60).map { "\"\($0)\"" }, x], separator: separator)
+        #expect(table.names == ["energy"] && table.rows == x.compactMap(Double.init).map { [$0] })
+    }
+
     @Test("Numbers are names if their line is unlike the rows")
     func numbersAsNames() throws {
         let countries = (0..<60).map { "land \($0 / 3)" }

@@ -25,6 +25,8 @@ struct TextSample {
     /// Titles and names are at the top, so these records of the lower half show what a row looks like.
     private let rows: [Record]
     private let keepsEarlierGuesses: Bool
+    /// True if a single cell stands above rows that begin with 1, 2, 3, as R's `write.table` writes one column.
+    private let hasNumberedRows: Bool
 
     private static let mostRecords = 200, mostBytes = 1 << 20
     /// Fewer rows do not show what is usual in a column.
@@ -43,6 +45,10 @@ struct TextSample {
         used = (0..<count).filter { column in rows.contains { !$0.cells[column].isEmpty } }
         (self.all, self.records, self.rows, self.numeric, columnCount) = (all, records, rows, numeric, count)
         self.keepsEarlierGuesses = keepsEarlierGuesses
+        // `1,5` and `2,3` may be single numbers.
+        hasNumberedRows =
+            !keepsEarlierGuesses && count == 2 && separator != UInt8(ascii: ",") && records[0].cells.count == 1
+            && records.indices.dropFirst().allSatisfy { records[$0].cells.first == String($0) }
     }
 
     private static func records(_ content: FileContent, _ separator: UInt8, firstLine: Int) -> [Record] {
@@ -100,7 +106,9 @@ struct TextSample {
     func names(_ record: Record) -> [(text: String, content: Content)]? {
         var names = Array(zip(record.cells, record.contents))
         while names.count > columnCount, names.last?.0 == "" { names.removeLast() }
-        if names.count == columnCount - 1, columnCount > 2 || !names.isEmpty && numeric.count < columnCount {
+        if names.count == columnCount - 1,
+            columnCount > 2 || !names.isEmpty && numeric.count < columnCount || hasNumberedRows
+        {
             names.insert(("", .missing), at: used.last == columnCount - 1 ? 0 : names.count)
         }
         return names.count == columnCount ? names : nil
