@@ -156,12 +156,17 @@ extension SafetensorsHeader {
         if !metadata.isEmpty { records[Self.metadataKey] = .metadata(metadata) }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let json: [UInt8]
         do {
-            var json = [UInt8](try encoder.encode(records))
-            json += Array(repeating: UInt8(ascii: " "), count: (8 - json.count % 8) % 8)
-            return json
+            json = [UInt8](try encoder.encode(records))
         } catch {
             throw Fault(reason: "its header cannot be written as JSON: \(error)")
         }
+        guard json.count <= SafetensorsFile.headerByteCountMax else {
+            throw Fault(
+                reason: "its description takes \(json.count / 1_000_000) MB, but safetensors allows "
+                    + "\(SafetensorsFile.headerByteCountMax / 1_000_000) MB; draw from the run folder with dmd2 sample")
+        }
+        return json + Array(repeating: UInt8(ascii: " "), count: (8 - json.count % 8) % 8)
     }
 }

@@ -28,6 +28,16 @@ struct SafetensorsFileTests {
         #expect(fingerprint.sha256 == bytes.withUnsafeBytes { SHA256Hasher.hash(of: $0) })
     }
 
+    @Test("A header that no reader accepts is not written")
+    func largeHeader() {
+        let error = #expect(throws: CheckpointError.self) {
+            try SafetensorsFile.replace(
+                temporary.path + "/a.safetensors", by: [],
+                metadata: ["transform": String(repeating: "1", count: 101_000_000)])
+        }
+        #expect(error?.description.contains("101 MB, but safetensors allows 100 MB") == true)
+    }
+
     @Test("Files of the reference implementation are read", arguments: ["adm-16", "adm-8-two-heads"])
     func fixtures(name: String) throws {
         let fixtures = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
