@@ -88,11 +88,17 @@ struct ChooseCommand: ParsableCommand {
                 "the student in \(layout.path) has \(counted(recorded.distil.studentSigmas.count, "call")), not \(calls): \(cure)"
             )
         }
+        // Who names the run's folder asks for its keys. Who names the data may have left one out on purpose.
+        let omitted = Set(record.givenKeys ?? []).subtracting(givenKeys).subtracting(["run.stopAfter"]).sorted()
+        let kept =
+            overrides.isEmpty || omitted.isEmpty
+            ? [] : ["the run in \(layout.path) keeps its earlier \(omitted.listed()); --fresh starts over without them"]
         guard minutes > record.minutes else {
             let note =
                 "the run in \(layout.path) goes on as it began, with \(NumberText.figure(record.minutes)) minutes"
             return ChosenRun(
-                configuration: layout.path, overrides: overrides, notes: minutes < record.minutes ? [note] : [])
+                configuration: layout.path, overrides: overrides, notes: kept + (minutes < record.minutes ? [note] : [])
+            )
         }
         let updates =
             record.studentUpdates
@@ -104,6 +110,6 @@ struct ChooseCommand: ParsableCommand {
         let changesLength = updates != recorded.distil.studentUpdates && !givenKeys.contains("distil.studentUpdates")
         let factor = Rules.learningRateFactor(of: recorded, planned: record.studentUpdates, updates: updates)
         if changesLength, !hasOwnRates, factor < 1 { longer.append("distil.learningRateFactor=\(factor)") }
-        return ChosenRun(configuration: layout.path, overrides: overrides + longer, notes: [])
+        return ChosenRun(configuration: layout.path, overrides: overrides + longer, notes: kept)
     }
 }

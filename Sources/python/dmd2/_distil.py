@@ -68,10 +68,7 @@ def distil(
         _check_omissions(home, keys)
         options = [f"--minutes={minutes}", f"--calls={calls}", *["--fresh"] * fresh]
         options += [f"--set={key}={json.dumps(keys[key], ensure_ascii=False, default=_plain)}" for key in keys]
-        try:
-            command("run", source, *options, shows_progress=progress)
-        finally:
-            home.record_keys(list(keys))
+        command("run", source, *options, shows_progress=progress)
     return Student(home.run)
 
 
@@ -106,11 +103,8 @@ def _check_omissions(folder: Folder, keys: Mapping[str, object]) -> None:
     """`dmd2` compares the keys that it gets with its run's. It continues with the run's own for those left out."""
     if folder.continues and recorded(folder.run, "teacher.weights") and "teacher.weights" not in keys:
         raise folder.refusal("a model")
-    omitted = [key for key in folder.first_keys if key not in keys and key != "run.stopAfter"]
-    if arguments := [ARGUMENTS[key] for key in omitted if key in ARGUMENTS]:
-        raise folder.refusal(listed(arguments))
-    if omitted:
-        warn(f"the run in {folder.path} keeps its earlier {listed(omitted)}; fresh=True starts over without them")
+    if omitted := [ARGUMENTS[key] for key in folder.first_keys if key in ARGUMENTS and key not in keys]:
+        raise folder.refusal(listed(omitted))
 
 
 def _input_keys(folder: Folder, model: Module, data: Data, conditions: Data) -> dict[str, object]:

@@ -1,6 +1,6 @@
 """The folder of a call of `distil`.
 
-    run/            the run, and in its call.json the keys with which it was begun
+    run/            the run
     data-DIGEST/    data.npz, and in form.json how its owner had it
     model-DIGEST/   model.onnx, whose metadata say how its module is called
 
@@ -103,10 +103,5 @@ class Folder:
     @property
     def first_keys(self) -> list[str]:
         """The keys that were set by the call whose run continues."""
-        record = self.run / "call.json"
-        return json.loads(record.read_text())["keys"] if self.continues and record.exists() else []
-
-    def record_keys(self, keys: list[str]) -> None:
-        record = self.run / "call.json"
-        if not self.continues and (self.run / "run.yaml").exists() and not record.exists():
-            record.write_text(json.dumps({"keys": keys}))
+        record = self.run / "choices.json"
+        return json.loads(record.read_text()).get("givenKeys", []) if self.continues and record.exists() else []
