@@ -62,6 +62,14 @@ struct TextGuessTests {
         #expect(table.names == ["energy"] && table.rows == x.compactMap(Double.init).map { [$0] })
     }
 
+    @Test("Numbers with a unit become classes with a note, and numbered names without one")
+    func units() throws {
+        for (before, after, isNoted) in [("", "%", true), ("$", ".50", true), ("", " kg", true), ("site ", "", false)] {
+            let table = try Table("x,y", [x, (1...20).map { "\(before)\($0)\(after)" }])
+            #expect(table.doubts.contains("save them without the unit") == isNoted)
+        }
+    }
+
     @Test("Numbers are names if their line is unlike the rows")
     func numbersAsNames() throws {
         let countries = (0..<60).map { "land \($0 / 3)" }

@@ -147,6 +147,13 @@ final class TextTable: Sendable {
                 notes.append(
                     "\(place): taken for classes, since it has \(sign); data.categorical or data.numeric decides")
             }
+            if case .success(.words(let array)) = found, nature == .words,
+                let example = Self.quantity(among: array.words ?? [])
+            {
+                notes.append(
+                    "\(place): taken for classes, since it has cells such as `\(example.onOneLine)`; if they are quantities, save them without the unit"
+                )
+            }
             columns.append(Column(name: name, cell: cell, length: survey.vectorLengths.first, content: found))
         }
         if common == nil, layout.separator == UInt8(ascii: ";"), let cell = surveys.compactMap(\.firstInDoubt).first {
@@ -159,6 +166,12 @@ final class TextTable: Sendable {
         dialect = TextDialect(
             separator: layout.separator == TextRecords.noSeparator ? nil : layout.separator, mark: common ?? .point,
             hasNames: layout.names != nil)
+    }
+
+    /// One of many words that are all numbers with the same unit, such as `39%` or `$12.50`; nil for other words.
+    private static func quantity(among words: [String]) -> String? {
+        let units = Set(words.filter { !$0.isEmpty }.map { $0.filter { !$0.isNumber && !".,-".contains($0) } })
+        return words.count > 10 && units.count == 1 ? words.last { $0.first?.isLetter == false } : nil
     }
 
     /// `rows` has read the whole table.

@@ -35,10 +35,19 @@ extension DataSurvey {
                 findings.append(head + problem)
             }
         }
-        for ((line, array, doubts), numbers) in zip(readable, try NumberRange.all(of: readable.map(\.array))) {
+        let ranges = try NumberRange.all(of: readable.map(\.array))
+        for ((line, array, doubts), numbers) in zip(readable, ranges) {
             findings[line] += ", " + ([Self.text(numbers, of: array)] + doubts).joined(separator: "; ")
         }
-        if let settings = try ArrayFile.textSettings(of: files[0], hints: hints) { findings.append(settings) }
+        if let settings = try ArrayFile.textSettings(of: files[0], hints: hints) {
+            findings.append(settings)
+            if contents.arrays.contains(where: { $0.hasPrefix("Unnamed: ") }) {
+                findings.append("a run leaves out the columns without a name")
+            }
+            if ranges.contains(where: { $0.broken.first != nil }) {
+                findings.append("a run refuses missing numbers: fill them, or leave out their rows or columns")
+            }
+        }
         self.init(findings: findings + contents.closed + notes)
     }
 
