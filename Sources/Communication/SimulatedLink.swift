@@ -6,7 +6,7 @@ package struct Interconnect: Sendable, Equatable {
     package var ranksPerNode: Int
     /// The speed of a machine's link, in bytes a second each way.
     package var linkBytesPerSecond: Double
-    /// The time before the first byte of a message arrives, seconds.
+    /// The time before the first byte of a message arrives at another machine, seconds.
     package var latencySeconds: Double
     /// The speed of a machine's memory, in bytes a second.
     package var memoryBytesPerSecond: Double
@@ -18,6 +18,14 @@ package struct Interconnect: Sendable, Equatable {
         (self.latencySeconds, self.memoryBytesPerSecond) = (latencySeconds, memoryBytesPerSecond)
     }
 
+    /// The memory of two sockets with DDR5. A few cores cannot use all of it.
+    package static let serverMemoryBytesPerSecond = 300e9
+
+    /// That of a launch. On a single machine, messages go through shared memory.
+    private func latencySeconds(ranks: Int) -> Double {
+        ranks > ranksPerNode ? latencySeconds : min(latencySeconds, 5e-6)
+    }
+
     /// The time of an exchange in which a machine's link carries `linkBytes` one way, and its ranks send each other
     /// `localBytes`.
     ///
@@ -25,7 +33,7 @@ package struct Interconnect: Sendable, Equatable {
     /// shared segment and out of it.
     package func exchangeSeconds(ranks: Int, linkBytes: Double = 0, localBytes: Double = 0) -> Double {
         let rounds = Int.bitWidth - (ranks - 1).leadingZeroBitCount
-        return Double(1 + rounds) * latencySeconds + linkBytes / linkBytesPerSecond
+        return Double(1 + rounds) * latencySeconds(ranks: ranks) + linkBytes / linkBytesPerSecond
             + 4 * localBytes / memoryBytesPerSecond
     }
 
@@ -33,7 +41,8 @@ package struct Interconnect: Sendable, Equatable {
     package func allReduceSeconds(ranks: Int, byteCount: Int) -> Double {
         let passed = Double(byteCount * (ranks - 1)) / Double(ranks)
         let (members, isSpread) = (min(ranks, ranksPerNode), ranks > ranksPerNode)
-        return Double(2 * ranks - 3) * latencySeconds + 3 * passed * Double(members) / memoryBytesPerSecond
+        return Double(2 * ranks - 3) * latencySeconds(ranks: ranks) + 3 * passed * Double(members)
+            / memoryBytesPerSecond
             + exchangeSeconds(
                 ranks: ranks, linkBytes: isSpread ? 2 * passed : 0,
                 localBytes: 2 * passed * Double(isSpread ? members - 1 : members))

@@ -51,7 +51,8 @@ extension Pace {
         var factory = StageFactory(run, of: ranks)
         factory.observables = observables
         let connection = Interconnect(
-            ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5, memoryBytesPerSecond: 2e10)
+            ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5,
+            memoryBytesPerSecond: min(Interconnect.serverMemoryBytesPerSecond, 1e10 * Double(ThisMachine.coreCount)))
         let slowdown = run.launch.findsHosts() ? 1 : max(1, Double(ranks) / Double(ranksPerNode))
         func seconds(of stage: some TrainingStage, _ kind: StepKind, longer: Double = 1) throws -> Double {
             let own = (stage.microbatches + ranks - 1) / ranks

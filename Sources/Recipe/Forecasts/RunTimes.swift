@@ -37,7 +37,7 @@ struct RunTimes {
     /// For launches on several machines, where updates travel behind the passes: what a simulated cycle does not hide, by ranks.
     private var secondsBetweenPasses: [Int: Double] = [:]
 
-    /// The speed of the memory in `connection` is replaced by the measured one.
+    /// Each rank of a machine reads memory as fast as the measured one, until together they reach the speed in `connection`.
     ///
     /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
     init(
@@ -46,7 +46,9 @@ struct RunTimes {
     ) throws(LaunchForecastError) {
         let rates = try KernelRates(measured, for: work)
         var connection = connection
-        connection.memoryBytesPerSecond = rates.memoryBytesPerSecond
+        let together = rates.memoryBytesPerSecond * Double(min(connection.ranksPerNode, nodeCores / measured.threads))
+        connection.memoryBytesPerSecond = max(
+            rates.memoryBytesPerSecond, min(together, connection.memoryBytesPerSecond))
         (self.configuration, self.work, self.rates, self.connection) = (configuration, work, rates, connection)
         (threads, self.nodeCores) = (measured.threads, nodeCores)
         let packsEachPass = configuration.packsEachPass

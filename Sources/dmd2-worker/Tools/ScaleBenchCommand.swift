@@ -96,8 +96,7 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: "Speed of a machine's memory in GB/s. Default: \(Int(usualMemoryGbs)) with --tflops.")
     var memoryGbs: Double?
 
-    /// Two sockets with DDR5.
-    private static let usualMemoryGbs = 300.0
+    private static let usualMemoryGbs = Interconnect.serverMemoryBytesPerSecond / 1e9
 
     func validate() throws {
         for case (let name, let value?) in [("link-gbit", linkGbit), ("tflops", tflops), ("memory-gbs", memoryGbs)]

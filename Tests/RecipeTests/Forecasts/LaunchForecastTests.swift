@@ -95,6 +95,19 @@ struct LaunchForecastTests {
             nodeCores: nodeCores, nodeBytes: nodeBytes, data: data)
     }
 
+    @Test("Each rank of a machine adds its speed of the memory, up to the machine's")
+    func sharedMemory() throws {
+        let seconds = try [1e9, 2e9, 4e9, 8e9].map { most in
+            try LaunchForecast(
+                RunConfiguration(name: "digits"), ranks: [4], measured: Self.rates(memory: 1),
+                connection: Interconnect(
+                    ranksPerNode: 4, linkBytesPerSecond: 1, latencySeconds: 0, memoryBytesPerSecond: most),
+                nodeCores: 4, nodeBytes: nil, data: DataForecast()
+            ).launches[0].reduction_seconds
+        }
+        #expect(seconds.map { (100 * $0 / seconds[0]).rounded() } == [100, 50, 25, 25])
+    }
+
     /// The operations of a cycle, by the count that has its own tests.
     private func operations(_ configuration: RunConfiguration) -> Double {
         StepWork(configuration).operationsPerCycle

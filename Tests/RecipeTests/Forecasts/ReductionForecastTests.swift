@@ -49,7 +49,7 @@ struct ReductionForecastTests {
     @Test("Between two ranks of one machine, every byte crosses the memory four times")
     func oneMachine() {
         expect(
-            seconds(.stable, microbatches: 2, ranks: 2, ranksPerNode: 2), 100e-6 + (2 * 4 * 12e6 + 36e6 + 12e6) / 12e9)
+            seconds(.stable, microbatches: 2, ranks: 2, ranksPerNode: 2), 50e-6 + (2 * 4 * 12e6 + 36e6 + 12e6) / 12e9)
     }
 
     @Test("A second rank on each machine adds nothing to what its link carries")
