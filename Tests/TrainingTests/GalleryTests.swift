@@ -31,6 +31,8 @@ struct GalleryTests {
     func rain() throws {
         let shades = try pixels((0..<1024).map { $0 < 824 ? 0 : exp(Double($0 - 824) / 15) }, sizes: [32, 32])
         #expect(shades[0] == [0] && (110...145).contains(shades[924][0]) && shades[1023] == [255])
+        let ramp = MapSheets(ExampleShape(arraySizes: [16, 16]), real: [(0..<256).map { Double($0) }])
+        #expect(ramp?.note == " (dark to bright: 0 to 255)")
     }
 
     @Test("A table shows the columns that depend on each other first, and their names stay text")

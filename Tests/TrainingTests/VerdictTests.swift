@@ -113,6 +113,30 @@ struct VerdictTests {
         #expect(verdicts[0].isSaturated && verdicts[1].isWorse(than: verdicts[0]))
     }
 
+    @Test("Blur is named in maps as unlike as plains and mountains")
+    func blurredRelief() throws {
+        let sets = [(seed: 1, blur: 0.0), (2, 0.2)].map { (seed: UInt64, blur: Double) in
+            Self.maps(150, seed: seed).enumerated().map { number, map in
+                let values = map.indices.map { (place: Int) -> Double in
+                    let around = map[(place + 16) % 256] + map[(place + 240) % 256]
+                    return exp2(Double(number % 7)) * ((1 - 2 * blur) * map[place] + blur * around)
+                }
+                return Examiner.Example(values: values)
+            }
+        }
+        let found = try Self.verdict(sets, names: [], shape: ExampleShape(gridSizes: [16, 16]), seed: 0).differences
+        #expect(found.contains { $0.hasPrefix("fine detail is too low") && $0.hasSuffix("blurred") }, "\(found)")
+    }
+
+    @Test("Rain with too few dry places is told so")
+    func drizzle() throws {
+        let sets = [(seed: 1, limit: 1.0), (2, 0.3)].map { (seed: UInt64, limit: Double) in
+            Self.maps(150, seed: seed).map { Examiner.Example(values: $0.map { $0 > limit ? $0 : 0 }) }
+        }
+        let found = try Self.verdict(sets, names: [], shape: ExampleShape(gridSizes: [16, 16]), seed: 0).differences
+        #expect(found.contains { $0.hasPrefix("share of empty places is too low") }, "\(found)")
+    }
+
     // MARK: - Words
 
     private static func verdict(auc: Double, examples: Int = 2000, distance: Double = 1) -> Verdict {
@@ -147,7 +171,8 @@ struct VerdictTests {
         }
         #expect(
             worth(0.7, [1, 0.9, 0.705, 0.6])
-                == "With 4 calls, the teacher is about as good as the student, and takes 4.00 times as long.")
+                == "With 4 calls, the teacher is as good as the student, as far as this test can tell, and takes 4.00 times as long."
+        )
         #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
         #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))
         let far = [9.0, 50, 20, 5].map { Self.verdict(auc: 1, distance: $0) }
@@ -166,6 +191,9 @@ struct VerdictTests {
             advice(0.51, 0.9).isEmpty && advice(0.8, 0.6).contains("distil for longer")
                 && advice(0.8, 0.8).contains("--fresh"))
         #expect(advice(0.8, 1, .init(noun: .row, teacherIsGiven: true)).contains("teacher.sampler"))
-        #expect(advice(0.86, 0.86, .init(noun: .row, hasCategories: true)).contains("data.conditions"))
+        let (table, poor) = (Judgement.Circumstances(noun: .row, hasCategories: true), Self.verdict(auc: 0.86))
+        let faulty = Self.judgement(student: poor, teacher: [poor.adding(differences: ["kind = muon is too low"])])
+        #expect(
+            advice(0.86, 0.86, table).contains("--fresh") && faulty.advice(table)?.contains("data.conditions") == true)
     }
 }

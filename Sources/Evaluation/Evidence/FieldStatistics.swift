@@ -2,10 +2,14 @@ import Glibc
 
 /// Statistics of one channel of one example: its levels, its differences along each axis, its coarse form, and its patches.
 struct FieldStatistics {
-    static let names = ["mean", "contrast", "lowest value", "highest value", "sharpness", "share of equal neighbours"]
+    static let names =
+        ["mean", "contrast", "lowest value", "highest value", "share of empty places", "share of equal neighbours"]
+        + namesOfDetail
+    /// Blur lowers these, and grain raises them.
+    static let namesOfDetail = ["sharpness", "fine detail"]
 
     /// Those of the ``names``. Contrast is the standard deviation, and sharpness the mean difference between neighbours in
-    /// this unit. Both are logarithms.
+    /// this unit. Fine detail is the mean second difference over the mean first one. All three are logarithms.
     private(set) var observables: [Float] = []
     private(set) var further: [Float] = []
 
@@ -23,7 +27,7 @@ struct FieldStatistics {
         further += [lowest, highest].map { end in values.share { $0 == end } }
         addHistogram(of: ranks, bins: scale.binCount)
 
-        var (steps, flats): ([Float], [Float]) = ([], [])
+        var (steps, bends, flats): ([Float], [Float], [Float]) = ([], [], [])
         for axis in 0..<3 where block[axis] > 1 {
             let first = differences(of: values, along: axis, length: block[axis])
             let step = addSizes(of: first, unit: contrast)
@@ -31,12 +35,16 @@ struct FieldStatistics {
             flats.append(first.share { $0 == 0 })
             addProfile(of: first, along: axis, unit: step)
             if block[axis] > 2 {
-                _ = addSizes(of: differences(of: first, along: axis, length: block[axis] - 1), unit: step)
+                bends.append(addSizes(of: differences(of: first, along: axis, length: block[axis] - 1), unit: step))
             }
         }
         addCoarseForm(of: ranks)
         if scale.isSparse { addPatches(of: ranks.map { $0 > 0 }) }
-        observables = [mean, log(contrast), lowest, highest, log(steps.mean / contrast), flats.mean]
+        observables = [
+            mean, log(contrast), lowest, highest, scale.isSparse ? ranks.share { $0 <= 0 } : 0, flats.mean,
+            log(steps.mean / contrast),
+            bends.isEmpty ? 0 : log(bends.mean / steps.mean),
+        ]
     }
 
     /// Those of two channels' values and of their differences, as Fisher's z, which spreads values near 1.

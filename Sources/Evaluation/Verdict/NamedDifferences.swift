@@ -25,7 +25,8 @@ struct NamedDifferences {
                 let comparison = ObservableComparison(data: real[index], other: samples[index])
                 guard comparison.probability * Double(tests) < Self.significance else { return nil }
                 let isSharpness =
-                    names[index].hasPrefix("sharpness") && abs(comparison.shift) > abs(comparison.spread - 1)
+                    FieldStatistics.namesOfDetail.contains(where: names[index].hasPrefix)
+                    && abs(comparison.shift) > abs(comparison.spread - 1)
                 let meaning = isSharpness ? ", so samples are \(comparison.shift < 0 ? "blurred" : "grainy")" : ""
                 return (comparison.separation, "\(names[index]) \(comparison.change)\(meaning)")
             })

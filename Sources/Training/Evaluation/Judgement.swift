@@ -122,8 +122,10 @@ extension Judgement {
         guard equal != nil else {
             return "The student is nearer to the data than its teacher with \(calls), and \(ratio) times as fast."
         }
+        let isBetter = own.verdict.isWorse(than: rival.verdict)
         let fact =
-            "With \(calls), the teacher is \(own.verdict.isWorse(than: rival.verdict) ? "better than" : "about as good as") the student"
+            "With \(calls), the teacher is "
+            + (isBetter ? "better than the student" : "as good as the student, as far as this test can tell")
         return rival.networkCalls <= own.networkCalls
             ? fact + ", so the distillation has gained nothing." : fact + ", and takes \(ratio) times as long."
     }
@@ -143,9 +145,10 @@ extension Judgement {
                 "The teacher is no nearer to the data. If your own sampler gets better samples from it, compare teacher.sampler and "
                 + "evaluate.teacherHeunSteps with yours, and check that these are the data that it has learnt."
         }
-        if run.hasCategories {
+        // A finding names a class as `kind = muon`.
+        if run.hasCategories, teacher.differences.contains(where: { $0.contains(" = ") }) {
             return
-                "The teacher is no nearer to the data, and more time does little for categories. Leave out columns that follow from "
+                "The teacher is no nearer to the data, and has faults in the categories. Leave out columns that follow from "
                 + "others, and name the categories that must be right in data.conditions."
         }
         return

@@ -9,7 +9,7 @@ struct MapSheets {
     private let grid: GridLayout
     /// From the values of each shown channel to -1...1.
     private var shades: [(Double) -> Float] = []
-    /// Says how to read the shades; empty if they are linear.
+    /// Says how to read the shades; empty for pictures.
     private(set) var note = ""
 
     private var isColoured: Bool { grid.channels.count == 3 }
@@ -28,15 +28,18 @@ struct MapSheets {
         }
         // Red, green and blue keep their hue only with one scale. Three other quantities need their own.
         let haveOneUnit = isColoured && ranges.allSatisfy { 3 * span($0) > span(whole) }
+        var legends: [String] = []
         for (values, own) in zip(channels, ranges) {
             let (scale, range) = (ValueScale(values), haveOneUnit ? whole : own)
             if scale.isSkewed {
                 shades.append { 2 * scale.rank(of: scale.standardised($0)) - 1 }
-                note = " (shaded by rank)"
             } else {
                 shades.append { Float(2 * ($0 - range.lowerBound) / span(range) - 1) }
             }
+            let ends = [range.lowerBound, range.upperBound].map(NumberText.figure)
+            legends.append("\(ends[0]) to \(ends[1])" + (scale.isSkewed ? ", by quantiles" : ""))
         }
+        note = " (dark to bright: \(Set(legends).count == 1 ? legends[0] : legends.joined(separator: "; ")))"
     }
 
     /// Pictures `[side, side, 1 or 3]` in -1...1, as they are.
