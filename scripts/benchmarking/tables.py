@@ -20,7 +20,8 @@ def summary(results: Results, command: str) -> str:
     machines = " and ".join(sorted({run.timing.machine for runs in results.values() for run in runs}))
     paragraphs = [
         f"`{command}` measured these AUCs on {machines}.\n"
-        "Each is that of the judge that best tells the examples from unseen real ones: 0.5 is chance, 1 is certainty."
+        "Each is that of the judge that best tells the examples from unseen real ones: 0.5 is chance, 1 is certainty.\n"
+        "The run's own report has other judges. Both are lower bounds, so believe the higher one."
     ]
     for title, half in HALVES.items():
         if rows := [verdict(data, runs) for data, runs in results.items() if data in half]:
