@@ -7,6 +7,8 @@ import Glibc
 package enum ChallengeMeasures {
     /// Of a classifier.
     package static let epochs = 20
+    /// With fewer showers in each set, the AUC of a classifier is uncertain by more than 0.04.
+    package static let fewestShowers = 500
 
     /// The Fréchet physics distance (Kansal et al. 2023): that of features divided by their largest magnitude in the data.
     package static func frechetPhysicsDistance(data: [[Float]], _ other: [[Float]]) throws(EvaluationError) -> Double {
@@ -60,7 +62,8 @@ package enum ChallengeMeasures {
     ///
     /// It learns from 60% of the rows, as they are. The epoch with the best accuracy on the next 20% judges the last 20%.
     package static func auc(data: [[Float]], _ other: [[Float]], seed: UInt64, epochs: Int = epochs) -> Double {
-        let (width, batch) = (512, 1000)
+        // With a single update in each epoch, it would learn nothing.
+        let (width, batch) = (512, min(1000, data.count))
         let random = RandomStream(seed: seed, purpose: .dataOrder)
         func shuffled<Row>(_ rows: [Row], step: Int) -> [Row] {
             let places = rows.indices.map { random.integer(in: 0...Int.max - 1, step: step, sample: $0) }

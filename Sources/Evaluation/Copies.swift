@@ -20,9 +20,10 @@ package struct Copies: Codable, Sendable, Equatable {
         case areFound = "found"
     }
 
-    /// Both have searched the same training examples.
-    package init(_ generated: NearestExamples, heldOut: NearestExamples) {
-        (share, noiseFloor, compared) = (generated.copyShare, heldOut.copyShare, generated.compared)
+    /// Both were `compared` with the same training examples.
+    package init(_ generated: [NearestExamples], heldOut: [NearestExamples], compared: Int) {
+        let shares = [generated, heldOut].map { Double($0.count(where: \.isCopy)) / Double($0.count) }
+        (share, noiseFloor, self.compared) = (shares[0], shares[1], compared)
         let mean = (share + noiseFloor) / 2
         let variance = mean * (1 - mean) * (1 / Double(generated.count) + 1 / Double(heldOut.count))
         areFound = share > noiseFloor + max(0.02, 3 * variance.squareRoot())
@@ -38,42 +39,50 @@ package struct Copies: Codable, Sendable, Equatable {
     /// The verdict on the examples of the student or the teacher.
     package func finding(on generator: String) -> String {
         let shares = [share, noiseFloor].map { "\(Int((100 * $0).rounded()))%" }
+        let answer = areFound ? "The \(generator) copies training examples" : "No copying by the \(generator) was found"
         return
-            "The \(generator) \(areFound ? "copies" : "does not copy") training examples: \(shares[0]) of its examples lie next to "
-            + "one of \(NumberText.count(compared)), and \(shares[1]) of other real ones do."
+            "\(answer): \(shares[0]) of its examples lie next to one of \(NumberText.count(compared)) training examples, "
+            + "and by chance \(shares[1]) of other real ones do."
     }
 }
 
-/// Finds the two nearest training examples of each of some examples, a batch of them at a time.
+/// The two nearest training examples of an example.
 package struct NearestExamples {
-    private let examples: Tensor
     /// Mean squared differences. The second is that of another example, not of a duplicate of the first.
-    private var nearest: [(first: Float, second: Float)]
-    /// The place of the nearest among all that were added.
-    package private(set) var places: [Int]
-    fileprivate private(set) var compared = 0
+    private var first = Float.infinity, second = Float.infinity
+    /// The place of the nearest among the training examples.
+    package private(set) var place = 0
 
-    /// Shape: `[N, numbers]`.
-    package init(to examples: Tensor) {
-        self.examples = examples
-        nearest = Array(repeating: (.infinity, .infinity), count: examples.shape[0])
-        places = nearest.map { _ in 0 }
-    }
+    /// The numbers that ``search(for:among:firstPlace:)`` returns for each example.
+    package static let width = 3
 
-    /// Shape: `[M, numbers]`.
-    package mutating func add(training: Tensor) {
-        defer { compared += training.shape[0] }
-        for (index, distances) in OwnPictures.distances(made: examples, pictures: training).enumerated() {
-            var (first, second) = nearest[index]
-            for (place, distance) in distances.enumerated()
-            where distance < second && abs(distance - first) > 1e-3 * distance + 1e-7 {
-                if distance < first { places[index] = compared + place }
-                (first, second) = (min(first, distance), max(first, distance))
-            }
-            nearest[index] = (first, second)
+    /// Searches one batch of the training examples. The result is plain numbers, which ranks can share.
+    ///
+    /// Shapes: `[N, numbers]` and `[M, numbers]` to `[N, width]`.
+    package static func search(for examples: Tensor, among training: Tensor, firstPlace: Int) -> [Float] {
+        OwnPictures.distances(made: examples, pictures: training).flatMap { distances in
+            var nearest = Self()
+            for (place, distance) in distances.enumerated() { nearest.add(distance, at: firstPlace + place) }
+            return [nearest.first, nearest.second, Float(nearest.place)]
         }
     }
 
-    fileprivate var count: Int { nearest.count }
-    fileprivate var copyShare: Double { Double(nearest.count { 9 * $0.first < $0.second }) / Double(count) }
+    /// Those of `count` examples, from the searches of all batches, one after the other.
+    package static func joining(_ searches: [Float], count: Int) -> [Self] {
+        var all = [Self](repeating: Self(), count: count)
+        for start in stride(from: 0, to: searches.count, by: width) {
+            for distance in searches[start...start + 1] {
+                all[start / width % count].add(distance, at: Int(searches[start + 2]))
+            }
+        }
+        return all
+    }
+
+    private mutating func add(_ distance: Float, at other: Int) {
+        guard distance < second, abs(distance - first) > 1e-3 * distance + 1e-7 else { return }
+        if distance < first { place = other }
+        (first, second) = (min(first, distance), max(first, distance))
+    }
+
+    fileprivate var isCopy: Bool { 9 * first < second }
 }

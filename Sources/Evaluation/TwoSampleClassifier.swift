@@ -12,7 +12,8 @@ package enum TwoSampleClassifier {
     /// How well the sets can be told apart. Their rows hold the same numbers in the same order.
     ///
     /// Traps: if a set has fewer than ``fewestExamples``.
-    package static func separability(_ first: [[Float]], _ second: [[Float]], seed: UInt64) -> Certificate.Separability
+    package static func separability(_ first: [[Float]], _ second: [[Float]], seed: UInt64, mostSteps: Int = .max)
+        -> Certificate.Separability
     {
         precondition(
             min(first.count, second.count) >= fewestExamples,
@@ -28,7 +29,7 @@ package enum TwoSampleClassifier {
         let areas = (0..<2).map { part in
             let learnt = (half(rows.0, 1 - part), half(rows.1, 1 - part))
             let judged = (half(rows.0, part), half(rows.1, part))
-            let network = Network(learnt.0, learnt.1, seed: seed &+ UInt64(part))
+            let network = Network(learnt.0, learnt.1, steps: min(steps, mostSteps), seed: seed &+ UInt64(part))
             return ROCArea(negatives: network.scores(judged.0), positives: network.scores(judged.1))
         }
         let area = (areas[0].value + areas[1].value) / 2
@@ -51,7 +52,7 @@ package enum TwoSampleClassifier {
         private let layers: [LinearLayer]
         private let weights: NetworkWeights
 
-        init(_ first: [[Float]], _ second: [[Float]], seed: UInt64) {
+        init(_ first: [[Float]], _ second: [[Float]], steps: Int, seed: UInt64) {
             var layout = ParameterLayout()
             let widths = [first[0].count, width, width, 2]
             layers = (0..<3).map { LinearLayer(&layout, "layer\($0)", inputs: widths[$0], outputs: widths[$0 + 1]) }

@@ -122,14 +122,15 @@ package struct Recipe {
         if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
         try refuse(
             RunConfiguration.relations.compactMap { relation in relation.problem(run).map { (relation.key, $0) } })
-        try fitIntoMemory(shape, dataBytes, cores: cores)
+        let mostJudged = try fitIntoMemory(shape, dataBytes, cores: cores)
 
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
         pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
         apply { [pace, budget, givenKeys] in
-            Rules.setLengths(&$0, pace, exampleCount: count, budget, isGiven: givenKeys.contains)
+            Rules.setLengths(
+                &$0, pace, exampleCount: count, mostInMemory: mostJudged, budget, isGiven: givenKeys.contains)
         }
         if run.network.backbone == .rings { apply(Rules.lowerRatesOfLongShowerRun) }
         notes += summary(shape, count: count, weightCount: weightCount)
@@ -179,23 +180,30 @@ package struct Recipe {
         }
     }
 
-    /// Takes fewer ranks if they would leave less than a tenth of the memory. Throws if the run does not fit even then.
+    /// Takes fewer ranks if they would leave less than a tenth of the memory with the smallest verdict. Returns the examples that a
+    /// verdict can then have. Throws if not even one rank fits.
     private mutating func fitIntoMemory(_ shape: ExampleShape, _ dataBytes: DataBytes, cores: Int)
-        throws(MemoryShortage)
+        throws(MemoryShortage) -> Int
     {
-        guard let limit = run.launch.memoryBytes, !run.launch.findsHosts() else { return }
-        func fit(_ run: RunConfiguration) -> Bool {
-            run.launch.ranks * run.rankBytes(dataBytes: dataBytes) <= limit / 10 * 9
+        guard let limit = run.launch.memoryBytes, !run.launch.findsHosts() else { return .max }
+        func spareBytes(_ run: RunConfiguration) -> Int {
+            limit / 10 * 9 / run.launch.ranks - run.rankBytes(dataBytes: dataBytes)
         }
-        if fit(run) { return }
-        let most = run.launch.ranks
-        chooseLaunch(shape, fit: fit)
-        // Settings with more ranks than cores are meant for another machine.
-        try run.checkMemory(ranksHere: min(run.launch.ranks, cores), dataBytes: dataBytes)
+        let (most, usual) = (run.launch.ranks, run.evaluate.images)
+        apply { $0.evaluate.images = Rules.fewestJudged }
+        defer { run.evaluate.images = usual }
+        if spareBytes(run) < 0 {
+            chooseLaunch(shape) { spareBytes($0) >= 0 }
+            // Settings with more ranks than cores are meant for another machine.
+            try run.checkMemory(ranksHere: min(run.launch.ranks, cores), dataBytes: dataBytes)
+        }
         if run.launch.ranks < most {
             notes.append(
                 "the memory is too small for \(most) ranks, so the run has \(run.launch.ranks) with \(counted(run.launch.threadsPerRank, "thread")) each"
             )
+        }
+        return Rules.steps(in: Double(spareBytes(run))) {
+            Double(dataBytes.judging?.bytes(images: $0, ranks: run.launch.ranks) ?? 0)
         }
     }
 

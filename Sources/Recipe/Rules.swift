@@ -1,4 +1,5 @@
 import DMDDiffusion
+import DMDEvaluation
 import DMDKernels
 package import DMDModels
 package import DMDRuns
@@ -389,28 +390,30 @@ package enum Rules {
     private static let mostClassifierSteps = 4000.0
     /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
     private static let evaluationShare = 0.08
-    /// The figures of the CaloChallenge need so many. People expect them, even if a slow machine then exceeds the share.
-    private static let challengeShowers = 1000
+    /// With fewer examples, a verdict overlooks an AUC of 0.66.
+    package static let fewestJudged = 300
 
     /// The lengths of the stages, so that the run ends with its budget. A stage whose key `isGiven` keeps its length, and the
-    /// distillation gets the rest. `exampleCount` are those that the evaluation describes.
+    /// distillation gets the rest. `exampleCount` are those that the evaluation describes, and `mostInMemory` those that a rank can
+    /// hold for a verdict.
     package static func setLengths(
-        _ run: inout RunConfiguration, _ pace: Pace, exampleCount: Int, _ budget: Budget,
+        _ run: inout RunConfiguration, _ pace: Pace, exampleCount: Int, mostInMemory: Int = .max, _ budget: Budget,
         isGiven: (_ key: String) -> Bool
     ) {
         let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
+        let showers = ChallengeMeasures.fewestShowers
         let judging = { [ranks = run.launch.ranks] (images: Int) -> Double in
             let verdict = pace.judging.map {
                 $0.seconds(images: images, ranks: ranks) + Double($0.furtherCalls(images: images)) * pace.call
             }
-            let own = Double(min(images, pace.mostCompared)) * pace.comparison
+            let own = Double(images < showers ? 0 : min(images, pace.mostCompared)) * pace.comparison
             return Double(images) * drawing + (verdict ?? 0) + own + Double(exampleCount) * pace.judgement
         }
         if !isGiven("evaluate.images") {
-            // Each rank holds the evidence of all examples.
-            let most = min(exampleCount, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
-            let affordsChallenge = Double(challengeShowers) * drawing <= evaluationShare / 2 * budget.seconds
-            let least = pace.comparison > 0 && affordsChallenge ? challengeShowers : 300
+            let most = min(exampleCount, mostInMemory, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
+            // People expect the figures of the CaloChallenge, so these may exceed the share by half.
+            let hasChallenge = pace.comparison > 0 && judging(showers) <= 1.5 * evaluationShare * budget.seconds
+            let least = hasChallenge ? showers : fewestJudged
             run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }

@@ -14,7 +14,9 @@ struct RecipeChoiceTests {
     private let files = TemporaryRun()
 
     /// The chosen settings as a run reads them.
-    private func chosen(_ sizes: [Int] = [8, 8], cores: Int = 2, memoryGiB: Double = 1000, _ overrides: String...)
+    private func chosen(
+        _ sizes: [Int] = [8, 8], count: Int = 40, cores: Int = 2, memoryGiB: Double = 1000, _ overrides: String...
+    )
         throws -> RunConfiguration
     {
         let path = files.folder + "/data.npy"
@@ -24,7 +26,7 @@ struct RecipeChoiceTests {
             ).elements
         }
         try DurableFolder.create(files.folder)
-        try writeArrays(to: path, [("", [40] + sizes, numbers)])
+        try writeArrays(to: path, [("", [count] + sizes, numbers)])
         let recipe = try Recipe(
             source: path, minutes: 1, calls: 1, overrides: overrides + ["launch.memoryGiB=\(memoryGiB)"], cores: cores
         ) { _, _, _ in
@@ -69,6 +71,14 @@ struct RecipeChoiceTests {
     func givenBatch(override: String) throws {
         let launch = try chosen([5], cores: 12, override).launch
         #expect(launch.ranks == 4 && launch.threadsPerRank == 3)
+    }
+
+    @Test("Where memory is short, the verdict gets fewer examples before the run gets fewer ranks")
+    func memoryOfVerdict() throws {
+        let runs = try [1000, 0.27].map { try chosen([60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2") }
+        #expect(runs[1].launch.ranks == 2 && (300..<runs[0].evaluate.images).contains(runs[1].evaluate.images))
+        let bytes = try runs.map { $0.rankBytes(dataBytes: $0.dataBytes(of: try $0.kind.open())) }
+        #expect(bytes.map { 2 * Double($0) <= 0.9 * 0.27 * 0x1p30 } == [false, true], "\(bytes)")
     }
 
     @Test("Threads take the cores of ranks that the memory cannot hold, and too little for one rank is refused")

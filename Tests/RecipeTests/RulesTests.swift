@@ -189,8 +189,8 @@ struct RulesTests {
     @Test("Ten minutes give the challenge's figures enough showers, and one minute does without")
     func challengeShowers() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 2e-4, 0.06, 2000)
-        for (seconds, images) in [(600.0, 1000), (60, 300)] {
+        (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 5e-4, 0.09, 2000)
+        for (seconds, images) in [(600.0, 500), (60, 300)] {
             Rules.setLengths(&run, pace, exampleCount: 10_000, Budget(seconds: seconds, cores: 2)) { _ in false }
             #expect(run.evaluate.images == images)
         }

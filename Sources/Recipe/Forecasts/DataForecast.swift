@@ -17,7 +17,7 @@ package struct DataForecast: Sendable {
     /// Seconds in which one rank would compare the drawn examples with the data.
     package var comparisonSeconds = 0.0
     /// Nil if these data get no verdict.
-    package var judging: JudgingPlan?
+    package var judging: JudgingPlan? { bytes.judging }
     /// Seconds in which one process prepares all data. 0 if the run needs no preparation.
     package var preparationSeconds = 0.0
 
@@ -32,7 +32,6 @@ package struct DataForecast: Sendable {
         count = examples.count
         evaluated = kind.evaluatedCount(of: examples)
         comparisonSeconds = try kind.comparisonSeconds(count: count)
-        judging = try kind.judgingPlan(of: examples)
         shown = try kind.sampleSheet(of: examples)?.rows.count ?? 0
         if !configuration.data.autoencoder.isEmpty, shown > 0 {
             let latents = Tensor(repeating: 0, Denoiser(configuration.network).shape(1))

@@ -67,7 +67,8 @@ package struct LaunchForecast: Encodable, Sendable {
     /// Forecasts a launch for each number in `ranks`. None may be larger than the configured number of microbatches.
     ///
     /// `measured` has the speeds of the kernels at this configuration's shapes, with the images of a microbatch and the
-    /// threads of a rank. Its speed of the memory replaces the one in `connection`. `nodeCores` are the cores of a
+    /// threads of a rank. The speed of the memory in `connection` bounds the sum of those of a machine's ranks.
+    /// `nodeCores` are the cores of a
     /// machine. `nodeBytes` is its memory, or nil if that is unknown.
     /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
     package init(
@@ -114,7 +115,8 @@ package struct LaunchForecast: Encodable, Sendable {
                 MemoryForecast.Use.allCases.map { part(network, $0.rawValue, memory.bytes(network, $0)) }
             } + [
                 part("", "activations, packed weights", memory.stepBytes),
-                part("", "other stages", memory.otherStageBytes), part("", "data", memory.dataBytes),
+                part("", "other stages", memory.otherStageBytes + memory.verdictBytes),
+                part("", "data", memory.dataBytes),
                 part("", "program", MemoryForecast.programBytes),
             ] + (memory.preparationBytes > 0 ? [part("", "more to prepare the data", memory.preparationBytes)] : [])
         (batch, microbatches, shards) = (settings.batch, settings.microbatches, settings.microbatches)

@@ -44,6 +44,8 @@ package struct MemoryForecast: Sendable {
     package let otherStageBytes: Int
     /// The images in memory, the transform of arrays, and the teacher's pairs.
     package let dataBytes: Int
+    /// What the judges of the evaluation read.
+    package let verdictBytes: Int
     private let preparingBytes: Int
 
     /// Bytes of a network's use.
@@ -52,11 +54,11 @@ package struct MemoryForecast: Sendable {
     /// Bytes of one rank.
     package var total: Int { Self.programBytes + deviceBytes + trainingBytes + preparationBytes }
 
-    /// How much more the preparation of the data takes than the training after it.
+    /// How much more the preparation of the data takes than the stages after it.
     package var preparationBytes: Int { max(0, preparingBytes - trainingBytes) }
 
     private var trainingBytes: Int {
-        dataBytes + stepBytes + otherStageBytes
+        dataBytes + stepBytes + otherStageBytes + verdictBytes
             + bytes.values.reduce(0) { $0 + $1.values.reduce(0, +) }
     }
 
@@ -98,6 +100,7 @@ package struct MemoryForecast: Sendable {
         // Every rank holds all pairs, in float32.
         let pairs = settings.regressionWeight > 0 ? settings.pairs * settings.studentSigmas.count : 0
         preparingBytes = dataBytes.preparing
+        verdictBytes = dataBytes.judging?.bytes(images: configuration.evaluate.images, ranks: ranks) ?? 0
         self.dataBytes = dataBytes.kept + 4 * pairs * denoiser.shape(1).count
     }
 }

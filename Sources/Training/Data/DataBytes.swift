@@ -7,6 +7,8 @@ package struct DataBytes: Sendable, Equatable {
     package let kept: Int
     /// At the peak of the stage `prepare`, when there are no networks yet.
     package let preparing: Int
+    /// It knows what the verdict adds after the training. Nil if the data get none.
+    package fileprivate(set) var judging: JudgingPlan?
 
     package init(kept: Int = 0, preparing: Int = 0) { (self.kept, self.preparing) = (kept, preparing) }
 }
@@ -14,7 +16,10 @@ package struct DataBytes: Sendable, Equatable {
 extension RunConfiguration {
     /// That of `examples`, which the run's kind of data has opened. Prepared pictures stay in their files.
     package func dataBytes(of examples: any ExampleSource) -> DataBytes {
-        (kind as? ArrayKind)?.bytes(of: examples) ?? DataBytes(kept: kind.isPrepared ? 0 : examples.memoryByteCount)
+        var bytes =
+            (kind as? ArrayKind)?.bytes(of: examples) ?? DataBytes(kept: kind.isPrepared ? 0 : examples.memoryByteCount)
+        if StagePlan(self).contains(.evaluate) { bytes.judging = try? kind.judgingPlan(of: examples) }
+        return bytes
     }
 
     /// False for runs of versions up to 0e29875, which keep the sizes of their samples and files however large an example is.

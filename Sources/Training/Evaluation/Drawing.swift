@@ -15,7 +15,7 @@ final class Drawing {
     private let batches: BatchedDrawing, batch: Int
     private let generate: BatchedDrawing.Generator
     private var kept: [Int: Tensor] = [:]
-    private static let mostKeptNumbers = 1 << 25
+    static let mostKeptNumbers = 1 << 25
 
     init(
         _ role: String, networkCalls: Int, _ condition: Condition, _ configuration: RunConfiguration,

@@ -1,6 +1,7 @@
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDFiles
 import DMDModels
 import DMDRuns
 import DMDTensors
@@ -127,36 +128,33 @@ final class Judging {
     /// Looks for training examples among up to 1,000 samples of each generator. Nil if the data have a single example.
     func copies() throws -> (teacher: Copies, student: Copies)? {
         let (width, (searched, others)) = (stage.images.source.elementCount, data.originals)
-        let count = min(real.count, width > 500 ? 500 : 1000, max(8, (1 << 24) / width))
+        let count = JudgingPlan.searchedCount(of: real.count, width: width)
         guard !searched.isEmpty, !others.isEmpty else { return nil }
         let drawn = try stage.rows(of: drawings, count: count, width: width)
         let samples = [drawn.teacher, drawn.student].map { Tensor($0, Shape(count, width)) }
         // A network that has learnt more examples than these has no room to remember them.
         let originals = searched.spread(atMost: min(50_000, max(1000, (1 << 26) / width)))
-        let search = try ranks.test(1) {
-            let real = try data.searchedNumbers(ofExamples: others.spread(atMost: count))
-            var searches = try (samples.map { try data.searchedNumbers(of: $0) } + [real]).map(NearestExamples.init)
-            for batch in originals.indices.batches(ofRowsOf: max(width, count)) {
-                let learnt = try data.searchedNumbers(ofExamples: Array(originals[batch]))
-                for index in searches.indices { searches[index].add(training: learnt) }
-                stage.advance(by: 0)
-            }
-            return Search(
-                copies: searches.prefix(2).map { Copies($0, heldOut: searches[2]) }, nearest: searches[1].places)
+        let sets =
+            try samples.map(data.searchedNumbers(of:)) + [
+                data.searchedNumbers(ofExamples: others.spread(atMost: count))
+            ]
+        let (batches, total) = (originals.indices.batches(ofRowsOf: max(width, count)), 2 * count + sets[2].shape[0])
+        let searches = try stage.rows(batches.count, width: total * NearestExamples.width, batch: 1) { number in
+            let batch = batches[number.lowerBound]
+            let learnt = try data.searchedNumbers(ofExamples: Array(originals[batch]))
+            return sets.flatMap { NearestExamples.search(for: $0, among: learnt, firstPlace: batch.lowerBound) }
         }
-        .get()
+        let all = NearestExamples.joining(searches, count: total)
+        let nearest = sets.map { $0.shape[0] }.consecutiveRanges.map { Array(all[$0]) }
         let shown = stage.isLead ? (0..<count).spread(atMost: 8) : []
         neighbours = try shown.map { place in
             let sample = samples[1].samples(place..<place + 1).reshaped(Denoiser(configuration.network).shape(1))
             return (
                 try data.values(of: sample, place..<place + 1, among: places)[0],
-                try data.values(ofExamples: [originals[search.nearest[place]]])[0]
+                try data.values(ofExamples: [originals[nearest[1][place].place]])[0]
             )
         }
-        return (search.copies[0], search.copies[1])
-    }
-
-    private struct Search: Codable {
-        let copies: [Copies], nearest: [Int]
+        let copies = nearest.prefix(2).map { Copies($0, heldOut: nearest[2], compared: originals.count) }
+        return (copies[0], copies[1])
     }
 }

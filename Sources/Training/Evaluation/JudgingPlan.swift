@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDEvaluation
 import DMDModels
+import DMDTensors
 
 /// How much work a verdict is. Rules and forecasts read it before a run.
 package struct JudgingPlan: Sendable, Equatable {
@@ -8,6 +9,8 @@ package struct JudgingPlan: Sendable, Equatable {
     package let mostExamples: Int
     /// What one core takes to make the evidence of an example, and what the judges take for a pair.
     private let evidenceSeconds: Double, trialSeconds: Double
+    /// The numbers that the networks make for an example, and the memory that the judges need for a real one and its samples.
+    private let drawnWidth: Int, placeBytes: Int
     /// Those of the teacher's short samplers.
     private let fewCalls: [Int]
 
@@ -19,6 +22,10 @@ package struct JudgingPlan: Sendable, Equatable {
         let pixels = grid?.sizes.count == 2 ? grid?.pictureSides.reduce(1, *) ?? 0 : 0
         evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)
         trialSeconds = grid.map { 1.2e-3 + 8e-7 * Double($0.windowShape.reduce(1, *)) } ?? 3e-4 + 3e-6 * Double(width)
+        // There is evidence of five sets. The judges of rows and of statistics make a dozen changed copies of two.
+        let read = (grid?.windowShape.reduce(1, *) ?? 0) + (pixels > 0 ? 2 * ResNet18.featureCount : 0)
+        placeBytes = 2500 + 20 * read + 100 * (grid.map { 120 * $0.channels.count } ?? min(width, 2500))
+        drawnWidth = Denoiser(configuration.network).shape(1).count
         (self.mostExamples, fewCalls) = (mostExamples, configuration.fewStepSamplers.map { $0[0].networkCalls })
     }
 
@@ -28,6 +35,18 @@ package struct JudgingPlan: Sendable, Equatable {
     /// The teacher's calls for that comparison, if each generator draws `images` examples.
     package func furtherCalls(images: Int) -> Int {
         Self.comparedCount(of: min(images, mostExamples)) * fewCalls.reduce(0, +)
+    }
+
+    /// How many samples of `width` numbers are compared with training examples, to find copies.
+    static func searchedCount(of count: Int, width: Int) -> Int {
+        min(count, width > 500 ? 500 : 1000, max(8, (1 << 24) / width))
+    }
+
+    /// The memory of a rank. It holds the evidence of all examples, its own samples, and those that may be copies.
+    package func bytes(images: Int, ranks: Int) -> Int {
+        let count = min(images, mostExamples)
+        let drawn = 3 * min(Drawing.mostKeptNumbers, count * drawnWidth / ranks)
+        return count * placeBytes + 4 * drawn + 44 * drawnWidth * Self.searchedCount(of: count, width: drawnWidth)
     }
 
     /// The time without any drawing. All ranks share the evidence, but a single one holds a trial.

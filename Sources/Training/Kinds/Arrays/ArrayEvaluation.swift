@@ -34,7 +34,8 @@ extension ArrayKind {
     /// The challenge's classifiers of cells take most of it: one each for teacher, student and other data.
     package func comparisonSeconds(count all: Int) throws -> Double {
         let count = min(configuration.evaluate.images, split(count: all).heldOut.count)
-        guard count >= ShowerComparison.fewestShowers, let calorimeter = try configuration.data.openCalorimeter() else {
+        guard count >= ChallengeMeasures.fewestShowers, let calorimeter = try configuration.data.openCalorimeter()
+        else {
             return 0
         }
         let rows = [[Float]](repeating: [Float](repeating: 1, count: 1 + calorimeter.cellCount), count: 500)
@@ -48,11 +49,11 @@ extension ArrayKind {
         let source = try openOriginals()
         let judged = try JudgedArrays(self, source)
         let judging = try Judging(stage, judged, condition: judged.condition(of: Array(judged.indices.indices)))
-        let (fields, calorimeter) = (fields(of: try savedTransform()), try configuration.data.openCalorimeter())
+        let (fields, calorimeter) = (judged.fields, try configuration.data.openCalorimeter())
         let sets = try HeldOutSets(
             judged, judging, stage, areNeededWhole: calorimeter != nil || fields.values.areColumns)
 
-        var result = try figures(of: sets, judged.observer, source, stage)
+        var result = try figures(of: sets, judged, source, stage)
         let copies = try judging.copies()
         (result.teacher.copies, result.student.copies) = (copies?.teacher, copies?.student)
         var verdict = try judging.judgement(copies: copies)
@@ -65,10 +66,14 @@ extension ArrayKind {
         }
         verdict?.join(teacher: &result.teacher.certificate, student: &result.student.certificate, count: sets.count)
         result.verdict = verdict
+        let given = judged.observer.shape == nil && fields.conditions.areColumns ? fields.conditions : []
+        func shown(_ set: HeldOutSets.Examples) -> [[Double]] {
+            set.rows.map { given.isEmpty ? $0.values : $0.values + $0.conditions }
+        }
         let gallery = ArrayGallery(
-            shape: judged.observer.shape, fields: fields.values, data: sets.data.rows.map(\.values),
-            teacher: sets.teacher.rows.map(\.values), student: sets.student.rows.map(\.values),
-            neighbours: judging.neighbours)
+            shape: judged.observer.shape, fields: fields.values + given, data: shown(sets.data),
+            teacher: shown(sets.teacher),
+            student: shown(sets.student), neighbours: judging.neighbours)
         try stage.finish(result, verdict: verdict, hasCategories: fields.values.count { $0.words != nil } > 1) {
             report in
             (report.grids, report.scatters, report.rows) = (
@@ -81,9 +86,10 @@ extension ArrayKind {
 
     /// The figures of the observables. Collective.
     private func figures(
-        of sets: HeldOutSets, _ observer: ArrayObserver, _ source: any ExampleSource, _ stage: EvaluationStage
+        of sets: HeldOutSets, _ judged: JudgedArrays, _ source: any ExampleSource, _ stage: EvaluationStage
     ) throws -> ArrayResult {
         let (count, seed, needs) = (sets.count, configuration.run.seed, needs(try judgedObservables(of: source)))
+        let (observer, columns) = (judged.observer, judged.fields)
         lazy var realExamples =
             count < needs.classifier
             ? nil
@@ -94,7 +100,6 @@ extension ArrayKind {
         func distance(_ set: HeldOutSets.Examples) throws -> Double? {
             count < needs.distance ? nil : try set.observed.frechetDistance(to: sets.data.observed)
         }
-        let columns = fields(of: try savedTransform())
         func whole(_ set: HeldOutSets.Examples) -> [[Double]] { set.rows.map { $0.conditions + $0.values } }
         lazy var combinations =
             columns.values.areColumns
@@ -139,7 +144,7 @@ extension ArrayKind {
         lazy var teacher = comparison.showers(sets.teacher.rows)
         lazy var student = comparison.showers(sets.student.rows)
         lazy var others = comparison.showers(sets.others.rows)
-        if sets.count >= ShowerComparison.fewestShowers {
+        if sets.count >= ChallengeMeasures.fewestShowers {
             let (names, showers) = (["teacher", "other_data", "student"], [{ teacher }, { others }, { student }])
             // The challenge's classifiers of one set take as long as the strict judges of all.
             let challenge = try showers.enumerated().map { turn, set in

@@ -9,6 +9,7 @@ import Foundation
 struct ArrayGallery {
     /// Nil for rows.
     let shape: ExampleShape?
+    /// Those of the values. In a table, the conditions follow, but not in the `neighbours`.
     let fields: [Field]
     let data: [[Double]], teacher: [[Double]], student: [[Double]]
     let neighbours: [(sample: [Double], original: [Double])]
@@ -64,7 +65,7 @@ struct ArrayGallery {
     /// Some rows of the student, each above its nearest training row.
     var nearestRows: EvaluationSummary.Section? {
         guard shape == nil, !neighbours.isEmpty else { return nil }
-        let columns = fields.columns.prefix(30)
+        let columns = fields.columns.prefix(min(30, neighbours[0].sample.count))
         func cells(_ row: [Double]) -> [String] {
             zip(columns, row).map { $0.field.words?[Int($1)].onOneLine ?? NumberText.round($1) }
         }

@@ -16,6 +16,7 @@ struct JudgedArrays: JudgedData {
     /// Those of each place, in the units of the data.
     let conditions: [[Double]]
     let observer: ArrayObserver
+    let fields: ArrayTransform.Fields
 
     private let kind: ArrayKind, source: any OriginalArrays, prepared: PreparedArrays
     /// The places of a mask, and what real examples have there.
@@ -42,8 +43,8 @@ struct JudgedArrays: JudgedData {
         examiner = try Examiner(
             names: observer.names, shape: observer.shape,
             sample: zip(sample, some).map { try observer.example($0, number: $1, of: "the data") })
-        let fields = kind.fields(of: prepared.transform).values
-        masked = zip(fields, fields.ranges).flatMap { field, places in
+        fields = kind.fields(of: prepared.transform)
+        masked = zip(fields.values, fields.values.ranges).flatMap { field, places in
             (field.mask ?? []).joined().map { (places.lowerBound + $0, sample[0].values[places.lowerBound + $0]) }
         }
     }

@@ -64,9 +64,6 @@ package struct StrictFigures: Codable, Sendable, Equatable {
 
 /// Compares showers with held-out ones, as the CaloChallenge does, and more strictly.
 struct ShowerComparison {
-    /// With fewer showers, the classifiers do not learn in the challenge's number of epochs.
-    static let fewestShowers = 1000
-
     /// Showers in the units of the data.
     struct Showers {
         /// What the classifiers read: log10 of the particle's energy, then the cells divided by it, or the features.
@@ -198,7 +195,7 @@ struct ShowerComparison {
 
     func strictFigures(of showers: Showers) -> StrictFigures {
         func auc(_ real: [[Float]], _ other: [[Float]]) -> Double {
-            TwoSampleClassifier.separability(real, other, seed: seed).auc
+            TwoSampleClassifier.separability(real, other, seed: seed, mostSteps: real.count).auc
         }
         let (sorted, distinct) = (data.energies.sorted(), Set(data.energies).sorted())
         let ranges =
