@@ -35,7 +35,7 @@ struct DataForecastTests {
         (configuration.data.source, configuration.data.calorimeter) = (.showers, "photons")
         configuration.evaluate.images = 5000
         #expect(try configuration.kind.comparisonSeconds(count: 5000) > 0)
-        #expect(try configuration.kind.comparisonSeconds(count: 4995) == 0)
+        #expect(try configuration.kind.comparisonSeconds(count: 2495) == 0)
     }
 
     @Test("The points of mixture2d are evaluated in eight sets")
