@@ -182,17 +182,21 @@ package struct Recipe {
 
     /// Takes fewer ranks if they would leave less than a tenth of the memory with the smallest verdict. Returns the examples that a
     /// verdict can then have. Throws if not even one rank fits.
+    ///
+    /// Hosts are taken to be like this machine. That is only a guess, so it limits nothing but the verdict.
     private mutating func fitIntoMemory(_ shape: ExampleShape, _ dataBytes: DataBytes, cores: Int)
         throws(MemoryShortage) -> Int
     {
-        guard let limit = run.launch.memoryBytes, !run.launch.findsHosts() else { return .max }
+        guard let limit = run.launch.memoryBytes else { return .max }
+        let hasHosts = run.launch.findsHosts()
         func spareBytes(_ run: RunConfiguration) -> Int {
-            limit / 10 * 9 / run.launch.ranks - run.rankBytes(dataBytes: dataBytes)
+            let together = min(run.launch.ranks, hasHosts ? max(1, cores / run.launch.threadsPerRank) : .max)
+            return limit / 10 * 9 / together - run.rankBytes(ranksPerNode: together, dataBytes: dataBytes)
         }
         let (most, usual) = (run.launch.ranks, run.evaluate.images)
         apply { $0.evaluate.images = Rules.fewestJudged }
         defer { run.evaluate.images = usual }
-        if spareBytes(run) < 0 {
+        if !hasHosts, spareBytes(run) < 0 {
             chooseLaunch(shape) { spareBytes($0) >= 0 }
             // Settings with more ranks than cores are meant for another machine.
             try run.checkMemory(ranksHere: min(run.launch.ranks, cores), dataBytes: dataBytes)

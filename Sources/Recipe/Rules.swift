@@ -413,7 +413,7 @@ package enum Rules {
             let most = min(exampleCount, mostInMemory, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
             // People expect the figures of the CaloChallenge, so these may exceed the share by half.
             let hasChallenge = pace.comparison > 0 && judging(showers) <= 1.5 * evaluationShare * budget.seconds
-            let least = hasChallenge ? showers : fewestJudged
+            let least = hasChallenge && showers <= mostInMemory ? showers : fewestJudged
             run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }

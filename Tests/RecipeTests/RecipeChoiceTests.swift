@@ -81,6 +81,16 @@ struct RecipeChoiceTests {
         #expect(bytes.map { 2 * Double($0) <= 0.9 * 0.27 * 0x1p30 } == [false, true], "\(bytes)")
     }
 
+    @Test("On several hosts, the memory of a single one limits the verdict")
+    func memoryOfHosts() throws {
+        let runs = try [1000, 0.27].map {
+            try chosen(
+                [60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2", "launch.ranks=8",
+                "launch.hostFile=hosts")
+        }
+        #expect(runs[1].launch.ranks == 8 && (301..<runs[0].evaluate.images).contains(runs[1].evaluate.images))
+    }
+
     @Test("Threads take the cores of ranks that the memory cannot hold, and too little for one rank is refused")
     func memory() throws {
         let launch = try chosen([5], cores: 12, memoryGiB: 0.5).launch

@@ -186,12 +186,13 @@ struct RulesTests {
         #expect((30...60).contains(seconds), "\(seconds)")
     }
 
-    @Test("Ten minutes give the challenge's figures enough showers, and one minute does without")
+    @Test("Ten minutes give the challenge's figures enough showers, but not one minute, or too little memory")
     func challengeShowers() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
         (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 5e-4, 0.09, 2000)
-        for (seconds, images) in [(600.0, 500), (60, 300)] {
-            Rules.setLengths(&run, pace, exampleCount: 10_000, Budget(seconds: seconds, cores: 2)) { _ in false }
+        for (seconds, room, images) in [(600.0, 5000, 500), (60, 5000, 300), (600, 400, 400)] {
+            let budget = Budget(seconds: seconds, cores: 2)
+            Rules.setLengths(&run, pace, exampleCount: 10_000, mostInMemory: room, budget) { _ in false }
             #expect(run.evaluate.images == images)
         }
     }

@@ -68,8 +68,7 @@ package struct LaunchForecast: Encodable, Sendable {
     ///
     /// `measured` has the speeds of the kernels at this configuration's shapes, with the images of a microbatch and the
     /// threads of a rank. The speed of the memory in `connection` bounds the sum of those of a machine's ranks.
-    /// `nodeCores` are the cores of a
-    /// machine. `nodeBytes` is its memory, or nil if that is unknown.
+    /// `nodeCores` are the cores of a machine. `nodeBytes` is its memory, or nil if that is unknown.
     /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
     package init(
         _ configuration: RunConfiguration, ranks: [Int], measured: KernelBenchmark.Measurement,

@@ -34,18 +34,17 @@ package struct Doctor {
     /// Makes all checks, in the order in which a run would meet the problems, and reports each result at once.
     package func examine(_ report: (Finding) -> Void) {
         for finding in [BuildCheck.finding] + LaunchCheck(configuration).findings { report(finding) }
-        let data = examineData(report)
+        let sample = examineData(report)
         report(NoiseLevelCheck.finding(denoiser.schedule, configuration.distil))
-        let weights = examineTeacher(data?.sample, report)
+        let weights = examineTeacher(sample, report)
         report(matchingGradient(weights))
-        let ofArrays = try? (configuration.kind as? ArrayKind).map { try configuration.dataBytes(of: $0.open()) }
-        report(memory(dataBytes: ofArrays ?? DataBytes(kept: data?.memoryByteCount ?? 0)))
+        report(memory(dataBytes: (try? configuration.dataBytes(of: configuration.kind.open())) ?? DataBytes()))
         report(disk)
         if let nodeDisk { report(nodeDisk) }
     }
 
-    /// Examines the data. Returns their size in memory and a sample of them, or nil if they cannot be read.
-    private func examineData(_ report: (Finding) -> Void) -> (memoryByteCount: Int, sample: LabelledImages)? {
+    /// Examines the data. Returns a sample of them, or nil if they cannot be read.
+    private func examineData(_ report: (Finding) -> Void) -> LabelledImages? {
         let kind = configuration.kind
         do {
             let examples = try configuration.openPreparedData()
@@ -58,7 +57,7 @@ package struct Doctor {
             report(
                 DataCheck.pixels(
                     sample.pixels, isBounded: kind.valuesAreBounded, sigmaData: configuration.network.sigmaData))
-            return (examples.memoryByteCount, sample)
+            return sample
         } catch let missing as UnpreparedData {
             report(Finding(.skipped, "data", "\(missing)"))
             if let examples = try? kind.open() {
