@@ -62,9 +62,12 @@ struct TextGuessTests {
         #expect(table.names == ["energy"] && table.rows == x.compactMap(Double.init).map { [$0] })
     }
 
-    @Test("Numbers with a unit become classes with a note, and numbered names without one")
+    @Test("Numbers with a unit become classes with a note, and dates or numbered names without one")
     func units() throws {
-        for (before, after, isNoted) in [("", "%", true), ("$", ".50", true), ("", " kg", true), ("site ", "", false)] {
+        for (before, after, isNoted) in [
+            ("", "%", true), ("$", ".50", true), ("", " kg", true), ("site ", "", false), ("2024-03-", "", false),
+            ("3/", "/2024", false), ("", ":30", false),
+        ] {
             let table = try Table("x,y", [x, (1...20).map { "\(before)\($0)\(after)" }])
             #expect(table.doubts.contains("save them without the unit") == isNoted)
         }

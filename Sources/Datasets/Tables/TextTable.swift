@@ -171,7 +171,9 @@ final class TextTable: Sendable {
     /// One of many words that are all numbers with the same unit, such as `39%` or `$12.50`; nil for other words.
     private static func quantity(among words: [String]) -> String? {
         let units = Set(words.filter { !$0.isEmpty }.map { $0.filter { !$0.isNumber && !".,-".contains($0) } })
-        return words.count > 10 && units.count == 1 ? words.last { $0.first?.isLetter == false } : nil
+        guard words.count > 10, units.count == 1, let unit = units.first, !unit.isEmpty else { return nil }
+        // The signs of dates and times stand between their numbers.
+        return words.last { $0.first?.isLetter == false && ($0.hasPrefix(unit) || $0.hasSuffix(unit)) }
     }
 
     /// `rows` has read the whole table.
