@@ -245,7 +245,8 @@ let reportStyle: Markup = """
     .dots { stroke: var(--series); stroke-width: 2.4; stroke-linecap: round; opacity: 0.7; }
     .grids { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(280px, 100%), 1fr)); gap: 16px; }
     .grid { margin: 0; padding: 14px; min-width: 0; }
-    .grid img { display: block; max-width: 100%; height: auto; image-rendering: pixelated; border-radius: 4px; }
+    .grid img { display: block; width: 100%; max-height: 90vh; object-fit: contain;
+      image-rendering: pixelated; border-radius: 4px; }
     figcaption { font-weight: 600; margin-bottom: 8px; }
     .curves { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(440px, 100%), 1fr)); gap: 16px; }
     .curve { margin: 0; padding: 14px 16px 10px; }
