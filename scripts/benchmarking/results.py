@@ -1,8 +1,9 @@
-"""The figures of one run, as its result.json has them."""
+"""The figures of one run, as its result.json has them, and the record of those in the manual."""
 
 import json
-from dataclasses import dataclass, field
-from typing import Self
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+from typing import Any, Self
 
 
 @dataclass
@@ -16,6 +17,7 @@ class Scores:
 class Timing:
     seconds: float
     machine: str
+    commit: str = ""  # of the clone when the run was trained
 
 
 @dataclass
@@ -29,7 +31,14 @@ class Result:
     report_judge: str | None
 
     @classmethod
-    def from_json(cls, text: str) -> Self:
-        stored = json.loads(text)
+    def from_json(cls, stored: Any) -> Self:
         scores = {name: Scores(**figures) for name, figures in stored["scores"].items()}
         return cls(**stored | {"scores": scores, "timing": Timing(**stored["timing"])})
+
+
+def publish(results: dict[str, list[Result]], command: str, record: Path) -> dict[str, list[Result]]:
+    """Enters the runs of some sets into the record, and returns all of it. Those of another command are dropped."""
+    stored = json.loads(record.read_text()).get(command, {}) if record.exists() else {}
+    stored |= {name: list(map(asdict, runs)) for name, runs in results.items()}
+    record.write_text(json.dumps({command: stored}, indent=1) + "\n")
+    return {name: list(map(Result.from_json, runs)) for name, runs in stored.items()}

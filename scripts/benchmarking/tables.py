@@ -17,7 +17,7 @@ HALVES = {"These sets took no part in choosing the rules:": REPORTING, "The rule
 
 
 def summary(results: Results, command: str) -> str:
-    machines = " and ".join(sorted({run.timing.machine for runs in results.values() for run in runs}))
+    machines = distinct(run.timing.machine for runs in results.values() for run in runs)
     paragraphs = [
         f"`{command}` measured these AUCs on {machines}.\n"
         "Each is that of the judge that best tells the examples from unseen real ones: 0.5 is chance, 1 is certainty.\n"
@@ -29,7 +29,7 @@ def summary(results: Results, command: str) -> str:
     return "\n\n".join(paragraphs)
 
 
-def details(results: Results) -> str:
+def everything(results: Results, command: str) -> str:
     sections: dict[str, Callable[[DataSet, Sequence[Result]], list[Row]]] = {
         "These are the AUCs of all judges:": each_judge,
         "Where an AUC is near 1, the Fréchet distance in DINOv2's features still says how far apart the examples are:":
@@ -38,7 +38,7 @@ def details(results: Results) -> str:
         "A student that copies has much less than 1.": run_facts,
         "The data come from these sources:": credit,
     }
-    paragraphs = []
+    paragraphs = [summary(results, command)]
     for title, rows_of in sections.items():
         if rows := [{"set": data.name} | row for data, runs in results.items() for row in rows_of(data, runs)]:
             paragraphs += [title, table(rows)]
@@ -83,13 +83,19 @@ def run_facts(_: DataSet, runs: Sequence[Result]) -> list[Row]:
             "unseen examples": f"{runs[0].unseen_count:,}",
             "seconds": mean((run.timing.seconds for run in runs), ".0f"),
             "student's novelty": mean((run.scores["student"].novelty for run in runs), ".2f"),
-            "judge of the run's own report": ", ".join(sorted({run.report_judge for run in runs if run.report_judge})),
+            "judge of the run's own report": distinct(run.report_judge for run in runs),
+            "machine": distinct(run.timing.machine for run in runs),
+            "commit": distinct(run.timing.commit for run in runs),
         }
     ]
 
 
 def credit(data: DataSet, _: Sequence[Result]) -> list[Row]:
     return [{"content": data.content, "by": data.credit, "licence": data.licence, "from": str(data.source)}]
+
+
+def distinct(texts: Iterable[str | None]) -> str:
+    return " and ".join(sorted(set(filter(None, texts))))
 
 
 def mean(figures: Iterable[float | None], form: str) -> str:

@@ -46,7 +46,7 @@ class Trial:
             keys = self.settings if self.seed == DEFAULT_SEED else (*self.settings, f"run.seed={self.seed}")
             start = time.monotonic()
             self.dmd2("run", self.training, f"--minutes={self.minutes:g}", *(f"--set={key}" for key in keys))
-            save(Timing(time.monotonic() - start, machine()), record)
+            save(Timing(time.monotonic() - start, machine(), commit()), record)
         return Timing(**json.loads(record.read_text()))
 
     def result(self) -> Result:
@@ -60,7 +60,7 @@ class Trial:
             verdict = json.loads((self.run / "evaluation.json").read_text()).get("verdict", {}).get("student", {})
             counts = len(real.training), len(real.unseen)
             save(Result(scores, *counts, timing, verdict.get("auc"), verdict.get("judge")), record)
-        return Result.from_json(record.read_text())
+        return Result.from_json(json.loads(record.read_text()))
 
     def sample(self, role: str, count: int) -> Examples:
         path = self.folder / (role + self.training.suffix)
@@ -92,3 +92,7 @@ def machine() -> str:
     cores = len(os.sched_getaffinity(0))
     names = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
     return f"{cores} {'core' if cores == 1 else 'cores'} ({names[0] if names else os.uname().machine})"
+
+
+def commit() -> str:
+    return subprocess.run(["git", "describe", "--always"], cwd=ROOT, capture_output=True, text=True).stdout.strip()
