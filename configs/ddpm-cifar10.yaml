@@ -1,5 +1,5 @@
 # A published teacher: google/ddpm-cifar10-32 (Ho et al. 2020) has 36 million weights, no classes and 1000 noise levels.
-# The student learns to need one call. You need CIFAR-10 as for configs/cifar10.yaml.
+# The student learns to need one network call. You need CIFAR-10 as for configs/cifar10.yaml.
 #
 #     hf download google/ddpm-cifar10-32 --local-dir ddpm-cifar10
 #     hf download facebook/dinov2-small
@@ -49,7 +49,7 @@ distil:
 
 evaluate:
   features: facebook/dinov2-small
-  images: 400                 # DINOv2's distance needs 385; more give smaller figures with less chance in them
+  images: 400                 # DINOv2's distance needs 385; more give smaller and less noisy figures
   teacherHeunSteps: 50
   batch: 20
   everyStudentUpdates: 50

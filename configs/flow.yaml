@@ -1,4 +1,4 @@
-# The recipe for Stable Diffusion 3, tried on handwritten digits. A small teacher is trained by flow matching, and its student
+# The method for Stable Diffusion 3, tried on handwritten digits. A small teacher is trained by flow matching, and its student
 # draws in four steps from pure noise. It learns by distribution matching alone.
 #
 #     dmd2 run flow

@@ -1,5 +1,5 @@
 # Showers from Geant4 in a calorimeter with 6,480 cells. The student simulates a shower in one call of a small convolutional
-# network. These are the settings of `dmd2 run showers.h5 --minutes 10` on two cores; its lengths depend on the machine.
+# network. These are the settings of `dmd2 run showers.h5 --minutes 10` on two cores; the step counts depend on the machine.
 #
 #     dmd2 run geant4 --set data.source=showers.h5
 #     dmd2 sample runs/geant4 --images 10000 --output student.h5
@@ -20,7 +20,7 @@ data:
   source: showers.h5          # a * in the name stands for any characters
   values: showers             # a row for each shower, a column for each cell
   conditions: [incident_energies]
-  transform: quantiles        # total, layers and cells become normal numbers, by their ranks
+  transform: quantiles        # total, layers and cells become normally distributed, through their quantiles
   calorimeter: electrons      # 45 layers of 16 angles and 9 radii; or the path of a binning file of the CaloChallenge
 
 network:
@@ -54,8 +54,8 @@ distil:
   studentLearningRate: 6e-4
   decayFraction: 0.95
   criticDecayFraction: 0.2
-  observableShare: 18         # the discriminator on each layer's observables leads
-  ganWeight: 0                # none reads the critic's features
+  observableShare: 18         # the discriminator on each layer's observables is the strongest loss
+  ganWeight: 0                # no discriminator on the critic's features
   criticGanWeight: 1
   coverageShare: 0
   checkpointEverySteps: 750

@@ -32,11 +32,11 @@ precision:
 teacher:
   weights: stable-diffusion-xl-base-1.0
 
-# The published recipe, with smaller batches, fewer updates, and adapters for the critic too. The original has batches
+# The published settings, with smaller batches, fewer updates, and adapters for the critic too. The original has batches
 # of 128 and 3,800 student updates. It trains all weights at a learning rate of 5e-7, or adapters of the student at
-# 5e-5. Its critic does not know the student's call: see distil.criticKnowsCall and distil.earlierCallLevels.
+# 5e-5. Its critic does not know the student's sampling step: see distil.criticKnowsCall and distil.earlierCallLevels.
 distil:
-  loraRank: 32                # 64 and loraAlpha 8 in the paper's recipe, which need 5 GB more
+  loraRank: 32                # 64 and loraAlpha 8 in the paper, which need 5 GB more
   loraAlpha: 4                # loraRank 0 trains all weights; then use learning rates of 5e-7, and 45 GiB on each of 64 machines
   studentUpdates: 2000        # 16 and 64 machines: 3800
   ratio: 5

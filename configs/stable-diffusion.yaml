@@ -35,7 +35,7 @@ precision:
 teacher:
   weights: sd15
 
-# The published recipe trains all weights with a learning rate of 1e-5, batches of 2048 and 10 critic updates for each
+# The published configuration trains all weights with a learning rate of 1e-5, batches of 2048 and 10 critic updates for each
 # student update. Small machines need small batches and adapters.
 distil:
   loraRank: 64                # 0 = train all weights; then use learning rates of 1e-5, and ask dmd2 plan for the memory

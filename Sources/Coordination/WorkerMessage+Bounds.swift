@@ -92,7 +92,7 @@ extension StageDeclaration {
         if let updates = startStudentUpdates, !(0...max(0, startStep)).contains(updates) {
             return "\(updates) student updates in \(startStep) steps"
         }
-        guard (0...1).contains(maximumStallShare) else { return "a share of \(maximumStallShare)" }
+        guard (0...1).contains(maximumStallShare) else { return "a fraction of \(maximumStallShare)" }
         return WorkerMessage.problem(stage: name, step: startStep)
     }
 }

@@ -293,7 +293,8 @@ package struct Recipe {
                 }
             } else {
                 notes.append(
-                    "these seem to be showers; their own recipe needs the detector's binning file in data.calorimeter")
+                    "these seem to be showers; to get the settings for showers, name the detector's binning file in data.calorimeter"
+                )
             }
         }
         if !run.data.calorimeter.isEmpty { apply { $0.data.transform = .quantiles } }
@@ -333,7 +334,7 @@ package struct Recipe {
         apply { Rules.setBaseline(&$0, channels, leaving: rest, of: whole) }
         guard !run.network.baseline.channels.isEmpty else { return whole }
         notes.append(
-            "the student starts from a map among the conditions, which leaves \(NumberText.figure(100 * rest.deviation / whole.deviation))% of the deviation"
+            "the student starts from a map among the conditions, which leaves \(NumberText.figure(100 * rest.deviation / whole.deviation))% of the standard deviation"
         )
         return rest
     }

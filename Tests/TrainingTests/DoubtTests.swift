@@ -12,8 +12,8 @@ struct DoubtTests {
         configuration.teacher.emaHalfLifeImages = 16_000
         #expect(
             configuration.doubts.map(\.fact) == [
-                "after 500 steps, the teacher's average is 25% untrained weights",
-                "after 80 updates, the student's average is 20% undistilled weights",
+                "after 500 steps, the teacher's moving average is 25% untrained weights",
+                "after 80 updates, the student's moving average is 20% undistilled weights",
             ])
         #expect(zip(configuration.doubts, ["to 3200 or", "to 0.91"]).allSatisfy { $0.advice.contains($1) })
         (configuration.teacher.emaHalfLifeImages, configuration.distil.emaDecay) = (3200, 0.912)

@@ -134,7 +134,7 @@ struct VerdictTests {
             Self.maps(150, seed: seed).map { Examiner.Example(values: $0.map { $0 > limit ? $0 : 0 }) }
         }
         let found = try Self.verdict(sets, names: [], shape: ExampleShape(gridSizes: [16, 16]), seed: 0).differences
-        #expect(found.contains { $0.hasPrefix("share of empty places is too low") }, "\(found)")
+        #expect(found.contains { $0.hasPrefix("fraction of empty places is too low") }, "\(found)")
     }
 
     // MARK: - Words

@@ -3,7 +3,10 @@ import Glibc
 /// Statistics of one channel of one example: its levels, its differences along each axis, its coarse form, and its patches.
 struct FieldStatistics {
     static let names =
-        ["mean", "contrast", "lowest value", "highest value", "share of empty places", "share of equal neighbours"]
+        [
+            "mean", "contrast", "lowest value", "highest value", "fraction of empty places",
+            "fraction of equal neighbours",
+        ]
         + namesOfDetail
     /// Blur lowers these, and grain raises them.
     static let namesOfDetail = ["sharpness", "fine detail"]

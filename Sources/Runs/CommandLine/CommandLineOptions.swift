@@ -67,10 +67,10 @@ package struct ConfigurationOverrides: ParsableArguments {
 
 /// `--minutes`: the argument names data, and the settings are chosen for them.
 package struct BudgetOptions: ParsableArguments {
-    @Option(help: "Take the argument as data, and choose the settings for a run of this length.")
+    @Option(help: "Treat the argument as data, and choose the settings for a run of this many minutes.")
     package var minutes: Double?
 
-    @Option(help: "With --minutes: the network calls in which the student draws. (default: 1)")
+    @Option(help: "With --minutes: the student's sampling steps, of one network call each. Default: 1.")
     package var calls: Int?
 
     package init() {}

@@ -131,11 +131,11 @@ extension ConfigurationFile {
         var lines = [
             "# All configuration keys",
             "",
-            "Look up here what a key does, which values it takes and what its default is.",
+            "This page lists what each key does, which values it takes and what its default is.",
             "[Configuration](Configuration.md) explains how to set a key and which keys belong together.",
             "",
-            "Only `run.name` must be set. The last column says which keys may change when you continue a run: *yes* at any "
-                + "time, *before* a stage until that stage has saved a checkpoint.",
+            "Only `run.name` must be set. The last column says which keys may change when you continue a run. *Yes* means at any "
+                + "time, *before* a stage means until that stage has saved a checkpoint, and an empty cell means never.",
         ]
         var section = ""
         for key in schema {

@@ -58,19 +58,20 @@ package struct RunSettings: ConfigurationFile {
             ConfigurationKey("launch.threadsPerRank", \.launch.threadsPerRank, .atLeast(1), "threads per rank"),
             ConfigurationKey(
                 "launch.measuresKernels", \.launch.measuresKernels, .any,
-                "true = at the first start, time the methods for each 3x3 convolution, and record the fastest in kernels.json; "
-                    + "two runs may then differ in rounding"),
+                "true = time several implementations of each 3x3 convolution at the first start, and record the "
+                    + "fastest in kernels.json; two runs may then differ in rounding"),
             ConfigurationKey(
                 "launch.memoryGiB", \.launch.memoryGiB, .within(0...1e6),
-                "memory limit for all ranks of a machine, GiB; no launch needs more; 0 = all memory"),
+                "memory limit for all ranks of a machine together, in GiB; 0 = all its memory"),
             ConfigurationKey("launch.mpirun", \.launch.mpirun, .notEmpty, "mpirun program, as a name or path"),
             ConfigurationKey(
                 "launch.device", \.launch.device, .notEmpty,
-                "what computes the networks: cpu = our own kernels; cuda = an NVIDIA GPU for each rank of a machine; or the path of a "
-                    + "PJRT plugin. scripts/install-device installs plugins", files: ["cpu", "cuda"]),
+                "where the networks run: cpu, cuda (an NVIDIA GPU for each rank), or the path of a PJRT plugin; "
+                    + "scripts/install-device installs plugins", files: ["cpu", "cuda"]),
             ConfigurationKey(
                 "launch.deviceMemoryShare", \.launch.deviceMemoryShare, .within(0.1...1),
-                "share of a GPU's memory that its rank reserves; what is left is for the display and NVIDIA's libraries"
+                "fraction of a GPU's memory that its rank reserves; the rest is left for the display and NVIDIA's "
+                    + "libraries"
             ),
         ]) + [
             ConfigurationKey(
@@ -85,7 +86,8 @@ package struct RunSettings: ConfigurationFile {
         ),
         ConfigurationKey(
             "coordinator.keys", \.coordinator.keys, .any,
-            "folder of CURVE keys; empty = none on one machine, and the run's own on several", files: []),
+            "folder of encryption keys (CURVE) from dmd2 keys; empty = none on one machine, while a run on "
+                + "several creates its own", files: []),
         ConfigurationKey(
             "coordinator.address", \.coordinator.address, .hostOrEmpty,
             "host name or address at which workers reach the coordinator; empty = taken from the endpoint or the hosts"),
@@ -100,11 +102,13 @@ package struct RunSettings: ConfigurationFile {
             "restarts without a new checkpoint before the run gives up"),
         ConfigurationKey(
             "coordinator.setbacks", \.coordinator.setbacks, .within(0...10),
-            "how often a stage that collapses goes back to its last sound checkpoint, with a third of its learning rates"
+            "how many times a stage may recover from a collapse by returning to its last healthy checkpoint "
+                + "with a third of its learning rates"
         ),
         ConfigurationKey(
             "coordinator.windowSteps", \.coordinator.windowSteps, .atLeast(1),
-            "maximum number of steps granted at a time"),
+            "maximum number of steps that the coordinator grants the workers at a time; dmd2 set takes effect "
+                + "after them"),
     ])
 
     private static let checkpointKeys = changeable([
@@ -116,7 +120,8 @@ package struct RunSettings: ConfigurationFile {
             "also keep checkpoints whose step is a multiple of this; 0 = none"),
         ConfigurationKey(
             "checkpoints.maximumStallShare", \.checkpoints.maximumStallShare, .within(0...1),
-            "maximum share of the time that saves may stall training; slow saves become less frequent; 0 = no limit"),
+            "maximum fraction of the time that training may wait for checkpoints; slow saves become less "
+                + "frequent; 0 = no limit"),
         ConfigurationKey(
             "checkpoints.nodeFolder", \.checkpoints.nodeFolder, .pathOnHostOrEmpty,
             "folder on each machine's local disk for extra checkpoints, such as /scratch/{host}; empty = none"),

@@ -116,7 +116,7 @@ extension Baseline.Channel: ConfigurationListElement {
 }
 
 extension Wave: ConfigurationListElement {
-    package static var kind: String { "[frequency of each axis, mean, deviation]" }
+    package static var kind: String { "[frequency of each axis, mean, standard deviation]" }
     package static var plural: String { kind }
 
     package init?(node: Node) {

@@ -31,7 +31,7 @@ extension RunConfiguration {
         guard !teacher.isGiven, !teacher.emaRamp, teacher.steps >= Self.fewestTeacherSteps, share > Self.harmfulShare
         else { return nil }
         return (
-            "after \(NumberText.count(teacher.steps)) steps, the teacher's average is \(Int((100 * share).rounded()))% untrained weights",
+            "after \(NumberText.count(teacher.steps)) steps, the teacher's moving average is \(Int((100 * share).rounded()))% untrained weights",
             "set teacher.emaHalfLifeImages to \(teacher.steps * teacher.batch / 10) or less"
         )
     }
@@ -44,7 +44,7 @@ extension RunConfiguration {
             return nil
         }
         return (
-            "after \(NumberText.count(updates)) updates, the student's average is \(Int((100 * share).rounded()))% undistilled weights",
+            "after \(NumberText.count(updates)) updates, the student's moving average is \(Int((100 * share).rounded()))% undistilled weights",
             "set distil.emaDecay to \(NumberText.share(1 - max(0.001, 7 / Double(updates)))) or less, or evaluate.student to raw"
         )
     }

@@ -88,11 +88,11 @@ extension RunConfiguration {
             ConfigurationRelation("distil.studentSigmas", ["network.type"], studentTimestepsProblem),
             ConfigurationRelation("evaluate.everyStudentUpdates", ["data.source", "network.textChannels"]) {
                 $0.evaluate.everyStudentUpdates > 0 && !$0.kind.hasClassifier
-                    ? "needs the run's classifier, which only judges images with labels; leave it out" : nil
+                    ? "needs the run's classifier, which only works on images with labels; leave it out" : nil
             },
             ConfigurationRelation("evaluate.features", ["data.source", "network.textChannels"]) {
                 !$0.evaluate.features.isEmpty && !$0.kind.hasClassifier
-                    ? "only judges images with classes or without a condition; leave it out" : nil
+                    ? "only works on images with classes or without a condition; leave it out" : nil
             },
             ConfigurationRelation("evaluate.teacherHeunSteps", ["teacher.sampler"]) {
                 stepsProblem($0, $0.evaluate.teacherHeunSteps)
@@ -110,7 +110,7 @@ extension RunConfiguration {
             ) {
                 $0.distil.regressionWeight > 0 && $0.distil.regressionDistance == .features
                     && !$0.kind.hasClassifier
-                    ? "features needs the classifier, which only judges images with labels; use mse" : nil
+                    ? "features needs the classifier, which only works on images with labels; use mse" : nil
             },
         ]
 

@@ -28,8 +28,8 @@ extension RunConfiguration {
                 + "train on pixels", files: ["taef2"]),
         ConfigurationKey(
             "data.levels", \.data.levels, .range,
-            "black and white level of picture files, such as [0, 4095]; empty = 0 and 255 for 8 bits per sample, and the "
-                + "range of the data set for more", before: []),
+            "pixel values of black and white in picture files, such as [0, 4095]; empty = 0 and 255 for 8-bit "
+                + "files, and the range of the data set for files with more bits", before: []),
         ConfigurationKey(
             "data.values", \.data.values, .any,
             "the array or table with the examples, or several arrays or columns; empty = all that are not conditions"),
@@ -39,31 +39,34 @@ extension RunConfiguration {
             files: []),
         ConfigurationKey(
             "data.separator", \.data.table.separator, .any,
-            "what separates the cells in a table of text; none = it has one column; auto = guessed", before: .auto),
+            "column separator of a text table such as a CSV file; none = it has one column; auto = guessed",
+            before: .auto),
         ConfigurationKey(
             "data.header", \.data.table.header, .any,
-            "the line of a table of text that names its columns; auto = guessed", before: .auto),
+            "the line of a text table that holds the column names; auto = guessed", before: .auto),
         ConfigurationKey(
             "data.decimalMark", \.data.table.decimalMark, .any,
-            "decimal mark in a table of text; the other sign may separate thousands; auto = guessed", before: .auto),
+            "decimal mark in a text table; the other sign may separate thousands; auto = guessed", before: .auto),
         ConfigurationKey(
             "data.categorical", \.data.table.categorical, .any,
-            "columns in a table of text that hold classes, even if they look like numbers", before: []),
+            "columns of a text table that hold categories, even if they look like numbers", before: []),
         ConfigurationKey(
             "data.numeric", \.data.table.numeric, .any,
-            "columns in a table of text that hold numbers, even if they look like codes, such as 007", before: []),
+            "columns of a text table that hold numbers, even if they look like codes, such as 007", before: []),
         ConfigurationKey(
             "data.examples", \.data.examples, .any,
-            "what counts the examples of arrays: their first or last dimension (first, last), or their files, one example "
-                + "each (files); auto = found out from the files", before: .first),
+            "how arrays are split into examples: along their first or last axis (first, last), or one example "
+                + "per file (files); auto = detected from the files", before: .first),
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
-            "transform of the values before training: by the nature of each column (auto), standardised (linear), logarithm (log), or energy fractions per "
-                + "calorimeter layer (shares), also standardised as a function of the incident energy (sharesByEnergy), "
-                + "or the ranks of total, layers and cells as normal numbers (quantiles); an ONNX teacher has none"),
+            "how values are transformed for training: according to each column's type (auto), standardised "
+                + "(linear), or by their logarithm (log). Showers can become energy fractions per layer (shares), the "
+                + "same standardised at each incident energy (sharesByEnergy), or normally distributed through the "
+                + "quantiles of total, layers and cells (quantiles). An ONNX teacher uses none"),
         ConfigurationKey(
             "data.whitening", \.data.whitening, .within(0...1),
-            "how far the strong and the weak patterns of arrays are then brought to one size; 0 = not at all, 1 = fully",
+            "strength of the whitening after data.transform, which evens out the variances of strong and weak "
+                + "patterns in arrays; 0 = none, 1 = full",
             before: 0),
         ConfigurationKey(
             "data.calorimeter", \.data.calorimeter, .any,
@@ -85,8 +88,9 @@ extension RunConfiguration {
     private static let networkKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "network.type", \.network.backbone, .any,
-            "U-Net (grid, adm, ddpmpp, ncsnpp) or transformer (dit) for images and arrays, MLP for points and arrays (mlp), "
-                + "convolutions for showers in equal round layers (rings), or the architecture of teacher.weights (onnx, stableDiffusion, unet2d, transformer2d)"
+            "network architecture: a U-Net (grid, adm, ddpmpp, ncsnpp) or transformer (dit) for images and "
+                + "arrays, an MLP for points and arrays (mlp), a convolutional network for showers in identical round "
+                + "layers (rings), or that of teacher.weights (onnx, stableDiffusion, unet2d, transformer2d)"
         ),
         ConfigurationKey(
             "network.conditional", \.network.conditional, .any,
@@ -108,7 +112,7 @@ extension RunConfiguration {
             "width of the noise and class embedding, as a multiple of network.channels", binding: .stage(.teacher)),
         ConfigurationKey(
             "network.blocks", \.network.blocks, .atLeast(1),
-            "residual blocks per resolution level; all blocks of a dit",
+            "residual blocks per resolution level; for a dit, the total number of blocks",
             binding: .stage(.teacher)),
         ConfigurationKey(
             "network.patch", \.network.patch, .positiveElements,
@@ -116,11 +120,12 @@ extension RunConfiguration {
             binding: .stage(.teacher), before: []),
         ConfigurationKey(
             "network.knowsAngles", \.network.knowsAngles, .any,
-            "true = rings has weights for each angle, for showers without rotational symmetry",
+            "true = a rings network has separate weights for each angle, for showers without rotational symmetry",
             binding: .stage(.teacher), before: false),
         ConfigurationKey(
             "network.readsMaps", \.network.readsMaps, .any,
-            "true = a grid reads conditions with the axes of an example, such as a coarse map, place by place",
+            "true = if a condition has the same axes as an example, as a coarse map does, a grid network reads "
+                + "it position by position",
             before: false),
         ConfigurationKey(
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
@@ -137,34 +142,40 @@ extension RunConfiguration {
             "standard deviation of the data, whose values lie between -1 and 1"),
         ConfigurationKey(
             "network.prediction", \.network.prediction, .any,
-            "prediction target: edm = the denoised image, with EDM's preconditioning; epsilon = the noise; v; flow = "
-                + "the velocity towards the noise, reverseFlow towards the data; x0; denoiser = x0 from x0 + sigma eps and sigma"
+            "what the network predicts: the clean example (x0), the same with EDM's preconditioning (edm) or "
+                + "from the unscaled noisy example and sigma (denoiser), the noise (epsilon), the target of "
+                + "v-prediction (v), or the velocity towards the noise (flow) or the data (reverseFlow)"
         ),
         ConfigurationKey(
             "network.directStudent", \.network.directStudent, .any,
-            "true = the student of a given network learns to return its sample itself, not noise or a velocity",
+            "true = the student learns to output the sample directly, even if its teacher predicts noise or a "
+                + "velocity",
             binding: .stage(.imitate), before: false),
         ConfigurationKey(
             "network.studentRange", \.network.studentRange, .any,
-            "[least, most] to which each call of an ONNX teacher's student is clipped, in training too; empty = none",
+            "for an ONNX teacher: the range [minimum, maximum] to which the student's output is clipped after "
+                + "each network call, also in training; empty = no clipping",
             binding: .stage(.imitate), before: []),
         ConfigurationKey(
             "network.startWaves", \.network.startWaves, .any,
-            "cosine waves (DCT-II) along which the first input of an ONNX teacher's student has the statistics of noisy data; "
-                + "the axes of pictures are height, width, channels; empty = white noise",
+            "for an ONNX teacher: cosine patterns (DCT-II) of the data, which are added to the student's "
+                + "starting noise so that it resembles noisy data. The axes of pictures are height, width, channels; "
+                + "empty = white noise",
             binding: .stage(.imitate), before: []),
         ConfigurationKey(
             "network.baseline", \.network.baseline.channels, .any,
-            "for each channel, a first guess from a map among an ONNX teacher's conditions; samples start there, and a "
-                + "direct student adds to it", before: []),
+            "for an ONNX teacher: a first guess of each channel, computed as factor x map + offset from a map "
+                + "among the conditions. Sampling starts from this guess, and with network.directStudent the student "
+                + "learns a correction to it", before: []),
         ConfigurationKey(
             "network.baselineDeviation", \.network.baseline.deviation, .positive,
             "standard deviation of the data about network.baseline", before: 1),
         ConfigurationKey(
             "network.noiseSchedule", \.network.noiseSchedule, .any,
-            "schedule of the 1000 noise levels: EDM (karras), Stable Diffusion, Ho et al. 2020 (ddpm), cosine, betas and a list of them, or linear "
-                + "interpolation (flow). Parameters may follow, as in flow shift=3: sigmaMin, sigmaMax, rho for karras; "
-                + "betaStart, betaEnd, steps; steps, offset for cosine; shift, offset, deviation for flow; time for ONNX teachers"
+            "schedule of the 1000 noise levels, optionally with parameters, as in flow shift=3. The schedules "
+                + "are EDM's karras (sigmaMin, sigmaMax, rho), stableDiffusion and ddpm (betaStart, betaEnd, steps), "
+                + "cosine (steps, offset), flow (shift, offset, deviation), and betas followed by their values. The "
+                + "parameter time says in which form an ONNX teacher takes the noise level"
         ),
     ]
 
@@ -181,7 +192,8 @@ extension RunConfiguration {
             binding: .stage(.distil)),
         ConfigurationKey(
             "precision.flushesSubnormals", \.flushesSubnormals, .any,
-            "true = subnormal results of a training step are 0; Intel's processors are slow with them",
+            "true = round tiny (subnormal) floating-point results to 0 in training, because they slow down "
+                + "Intel's processors",
             binding: .stage(.teacher), before: false),
     ]
 
@@ -200,14 +212,14 @@ extension RunConfiguration {
             mayChangeOnResume: true, binding: .never, before: true),
         ConfigurationKey(
             "teacher.steps", \.teacher.steps, .atLeast(1), "training steps", binding: .never),
-        ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "global batch size, in images"),
+        ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "examples per batch, over all ranks"),
         ConfigurationKey(
             "teacher.microbatches", \.teacher.microbatches, .atLeast(1),
-            "microbatches per batch, shared among the ranks",
+            "number of parts into which a batch is split; each rank needs at least one",
             formerly: "teacher.shards"),
         ConfigurationKey(
             "teacher.optimizer", \.teacher.optimizer, .any,
-            "optimiser of the weight matrices; all other weights have AdamW",
+            "optimiser of the weight matrices; all other weights use AdamW",
             before: .adamW),
         ConfigurationKey("teacher.learningRate", \.teacher.learningRate, .positive, "learning rate"),
         ConfigurationKey("teacher.weightDecay", \.teacher.weightDecay, .notNegative, "AdamW weight decay"),
@@ -222,7 +234,7 @@ extension RunConfiguration {
             "gradient-norm clipping threshold"),
         ConfigurationKey(
             "teacher.logSigmaMean", \.teacher.logSigmaMean, .any,
-            "mean of ln(sigma) of the training noise; for the karras schedule"),
+            "mean of ln(sigma), where sigma is the noise level in training; for the karras schedule"),
         ConfigurationKey(
             "teacher.logSigmaDeviation", \.teacher.logSigmaDeviation, .positive, "standard deviation of ln(sigma)"),
         ConfigurationKey(
@@ -230,17 +242,18 @@ extension RunConfiguration {
             "probability of dropping label and caption, for classifier-free guidance; 0 = never"),
         ConfigurationKey(
             "teacher.emaHalfLifeImages", \.teacher.emaHalfLifeImages, .atLeast(1),
-            "EMA half-life, in images"),
+            "half-life of the exponential moving average (EMA) of the weights, in examples"),
         ConfigurationKey(
             "teacher.emaRamp", \.teacher.emaRamp, .any,
-            "true = the EMA spans at most about the last twentieth of the steps so far",
+            "true = limit the moving average to roughly the last 5% of the steps so far",
             before: false),
         ConfigurationKey(
             "teacher.sampler", \.teacher.sampler, .any,
-            "sampler for pairs and evaluation: Heun's method in sigma, as in EDM (heun), or in the angle atan(sigma / "
-                + "sigmaData), which needs fewer steps for nearly normal data (trigFlow); with one network evaluation "
-                + "a step, DDIM, which suits flow models (ddim), or at the levels of teacher.logSigmaMean, Adams-Bashforth in "
-                + "that angle (multistep) or DPM-Solver++ (dpmSolver)", binding: .stage(.imitate),
+            "how the teacher generates samples. Two samplers make two network calls per step: heun (Heun's "
+                + "method, as in EDM) and trigFlow (the same in the angle atan(sigma / sigmaData), which needs fewer "
+                + "steps for nearly normal data). Three make one: ddim (suits flow models), multistep "
+                + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). The last two choose their noise "
+                + "levels from teacher.logSigmaMean", binding: .stage(.imitate),
             before: .heun),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
@@ -251,10 +264,10 @@ extension RunConfiguration {
     private static let classifierKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "classifier.steps", \.classifier.steps, .atLeast(1), "training steps", binding: .never),
-        ConfigurationKey("classifier.batch", \.classifier.batch, .atLeast(1), "global batch size, in images"),
+        ConfigurationKey("classifier.batch", \.classifier.batch, .atLeast(1), "examples per batch, over all ranks"),
         ConfigurationKey(
             "classifier.microbatches", \.classifier.microbatches, .atLeast(1),
-            "microbatches per batch, shared among the ranks",
+            "number of parts into which a batch is split; each rank needs at least one",
             formerly: "classifier.shards"),
         ConfigurationKey("classifier.learningRate", \.classifier.learningRate, .positive, "AdamW learning rate"),
     ]
@@ -262,15 +275,17 @@ extension RunConfiguration {
     private static let imitateKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "imitate.steps", \.imitate.steps, .atLeast(0),
-            "steps of regression on samples that the teacher draws on the way, as the student's start; 0 = none",
+            "training steps in which the student learns to reproduce the teacher's samples, before the "
+                + "distillation; 0 = skip this stage",
             before: 0),
         ConfigurationKey("imitate.learningRate", \.imitate.learningRate, .positive, "learning rate", before: 0.001),
         ConfigurationKey(
             "imitate.teacherSteps", \.imitate.teacherSteps, .within(2...1000),
-            "steps of teacher.sampler for each sample",
+            "sampling steps that the teacher takes for each sample",
             before: 8),
         ConfigurationKey(
-            "imitate.reuse", \.imitate.reuse, .within(1...1000), "steps that each sample serves", before: 4),
+            "imitate.reuse", \.imitate.reuse, .within(1...1000),
+            "number of training steps that use each of the teacher's samples", before: 4),
         ConfigurationKey(
             "imitate.distance", \.imitate.distance, .any,
             "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours",
@@ -284,14 +299,16 @@ extension RunConfiguration {
     private static let distilKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "distil.recipe", \.distil.recipe, .any,
-            "the defaults of other keys: those of this page (plain), the official program's (paper), or those for runs of "
-                + "thousands of updates (short)", before: .plain),
+            "set of defaults for the other keys: the standard ones (plain), those of the official DMD2 code "
+                + "(paper), or those for runs of thousands of updates (short)", before: .plain),
         ConfigurationKey(
             "distil.teacher", \.distil.teacher, .any,
-            "score that the student matches: of the teacher network, or the exact one of mixture2d (closedForm)",
+            "what the student learns from: the trained teacher (network), or the exact formula for the data set "
+                + "mixture2d (closedForm)",
             binding: .stage(.imitate)),
         ConfigurationKey(
-            "distil.studentUpdates", \.distil.studentUpdates, .atLeast(1), "student updates",
+            "distil.studentUpdates", \.distil.studentUpdates, .atLeast(1),
+            "length of the distillation, in updates of the student",
             binding: .never),
         ConfigurationKey(
             "distil.seed", \.distil.seed, .any, "seed of the distillation; 0 = run.seed", binding: .stage(.imitate)),
@@ -300,10 +317,11 @@ extension RunConfiguration {
             "text file of prompts to distil on, without images; empty = the captions of the data",
             binding: .stage(.imitate), files: []),
         ConfigurationKey(
-            "distil.batch", \.distil.batch, .atLeast(1), "global batch size, in images", binding: .stage(.imitate)),
+            "distil.batch", \.distil.batch, .atLeast(1), "examples per batch, over all ranks", binding: .stage(.imitate)
+        ),
         ConfigurationKey(
             "distil.microbatches", \.distil.microbatches, .atLeast(1),
-            "microbatches per batch, shared among the ranks", binding: .stage(.imitate),
+            "number of parts into which a batch is split; each rank needs at least one", binding: .stage(.imitate),
             formerly: "distil.shards"),
         ConfigurationKey(
             "distil.ratio", \.distil.ratio, .ratio, "critic updates per student update; auto = adapted during the run"),
@@ -344,7 +362,8 @@ extension RunConfiguration {
             "timestep shift of the noise levels between minIndex and maxIndex; above 1 = more noise", before: 1),
         ConfigurationKey(
             "distil.criticPull", \.distil.criticPull, .belowOne,
-            "share of the way to the student's weights that the critic's move after each student update; 0 = none",
+            "after each student update, move the critic's weights this fraction of the way towards the "
+                + "student's; 0 = not at all",
             before: 0),
         ConfigurationKey(
             "distil.loraRank", \.distil.loraRank, .atLeast(0),
@@ -355,7 +374,7 @@ extension RunConfiguration {
             "LoRA alpha: the adapters are scaled by loraAlpha / loraRank", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.optimizer", \.distil.optimizer, .any,
-            "optimiser of the weight matrices of student and critic; all other weights have AdamW",
+            "optimiser of the weight matrices of student and critic; all other weights use AdamW",
             binding: .stage(.imitate), before: .adamW),
         ConfigurationKey(
             "distil.studentLearningRate", \.distil.studentLearningRate, .positive,
@@ -367,7 +386,8 @@ extension RunConfiguration {
             following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
         ConfigurationKey(
             "distil.learningRateFactor", \.distil.learningRateFactor, .positive,
-            "factor for both learning rates that may change when a run continues; minutes added to a run of showers lower it",
+            "multiplies the learning rates of student and critic, and may change when a run continues; "
+                + "extending a run of showers with --minutes lowers it",
             binding: .never, before: 1),
         ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),
@@ -390,20 +410,23 @@ extension RunConfiguration {
             "distil.pairs", \.distil.pairs, .atLeast(0), "noise-image pairs from the teacher, for the regression loss"),
         ConfigurationKey(
             "distil.pairHeunSteps", \.distil.pairHeunSteps, .atLeast(2),
-            "steps of teacher.sampler for each pair; n Heun steps take 2n - 1 network evaluations"),
+            "sampling steps that the teacher takes for each pair; n Heun steps take 2n - 1 network calls"),
         ConfigurationKey(
             "distil.ganWeight", \.distil.ganWeight, .weight,
-            "weight of the GAN loss for the student; 0 = no GAN, auto = what gives it distil.ganShare"),
+            "weight of the GAN loss for the student; 0 = no GAN, auto = adjusted to reach distil.ganShare"),
         ConfigurationKey(
             "distil.ganShare", \.distil.ganShare, .positive,
-            "with ganWeight auto: norm of the GAN's gradient at the samples, as a multiple of the matching gradient's",
+            "strength of the GAN loss if distil.ganWeight is auto: the norm of its gradient at the samples, "
+                + "relative to that of the distribution-matching loss",
             before: 1),
         ConfigurationKey(
             "distil.observableShare", \.distil.observableShare, .notNegative,
-            "the same for a second discriminator, which reads statistics of the samples; 0 = none", before: 0),
+            "strength of a second discriminator, which reads summary statistics (observables) of the samples; "
+                + "measured like distil.ganShare; 0 = none", before: 0),
         ConfigurationKey(
             "distil.coverageShare", \.distil.coverageShare, .notNegative,
-            "the same for the energy distance between these statistics and the data's, which keeps rare examples; 0 = none",
+            "strength of a loss that preserves rare kinds of examples, the energy distance between the "
+                + "observables of samples and data; measured like distil.ganShare; 0 = none",
             before: 0),
         ConfigurationKey(
             "distil.criticGanWeight", \.distil.criticGanWeight, .notNegative, "weight of the GAN loss for the critic"),
@@ -429,17 +452,19 @@ extension RunConfiguration {
             "final fraction of the student updates over which the critic's learning rate decays linearly to zero"),
         ConfigurationKey(
             "distil.emaDecay", \.distil.emaDecay, .belowOne,
-            "EMA decay of the student's weights, per student update"),
+            "decay of the exponential moving average (EMA) of the student's weights, per student update"),
         ConfigurationKey(
             "distil.emaRamp", \.distil.emaRamp, .any,
-            "true = the EMA spans at most about the last twentieth of the updates so far",
+            "true = limit the moving average to roughly the last 5% of the updates so far",
             before: false),
         ConfigurationKey(
             "distil.keepsBest", \.distil.keepsBest, .any,
-            "true = compare the EMA with held-out data ten times, and also keep the last one that is not clearly worse than the best",
+            "true = test the student's moving average on held-out data ten times during training, and also keep "
+                + "the latest version that is not clearly worse than the best",
             before: false),
         ConfigurationKey(
-            "distil.emaFurtherDecays", \.distil.emaFurtherDecays, .decays, "decays of further EMAs to keep"),
+            "distil.emaFurtherDecays", \.distil.emaFurtherDecays, .decays,
+            "decays of additional moving averages to keep"),
         ConfigurationKey(
             "distil.checkpointEverySteps", \.distil.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps; a step is one critic update", binding: .never),
@@ -447,17 +472,21 @@ extension RunConfiguration {
 
     private static let evaluateKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
-            "evaluate.images", \.evaluate.images, .atLeast(1), "samples from teacher and student each"),
+            "evaluate.images", \.evaluate.images, .atLeast(1),
+            "number of samples that teacher and student each generate for the evaluation"),
         ConfigurationKey(
             "evaluate.teacherHeunSteps", \.evaluate.teacherHeunSteps, .atLeast(2),
-            "steps of teacher.sampler; n Heun steps take 2n - 1 network evaluations"),
+            "sampling steps of the teacher, with any teacher.sampler; n Heun steps take 2n - 1 network calls"),
         ConfigurationKey(
             "evaluate.teacherGuidance", \.evaluate.teacherGuidance, .notNegative,
-            "classifier-free guidance scale of the teacher; 1 = none, others double the network evaluations"),
-        ConfigurationKey("evaluate.batch", \.evaluate.batch, .atLeast(1), "sampling batch size per rank, in images"),
+            "classifier-free guidance scale of the teacher; 1 = none, any other value doubles the network calls"),
+        ConfigurationKey(
+            "evaluate.batch", \.evaluate.batch, .atLeast(1),
+            "samples that each rank generates at a time"),
         ConfigurationKey(
             "evaluate.student", \.evaluate.student, .any,
-            "student weights to evaluate: average (the EMA), best (of distil.keepsBest), raw, or one of distil.emaFurtherDecays",
+            "student weights to evaluate: average (the moving average), best (see distil.keepsBest), raw (not "
+                + "averaged), or one of distil.emaFurtherDecays",
             mayChangeOnResume: true),
         ConfigurationKey(
             "evaluate.everyStudentUpdates", \.evaluate.everyStudentUpdates, .atLeast(0),

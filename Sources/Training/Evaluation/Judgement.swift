@@ -58,23 +58,24 @@ extension Judgement {
         let (own, whole) = (comparison[0], comparison[comparison.count - 1])
         return [
             .init(
-                NumberText.share(student.auc), "AUC of the strongest judge (0.5: like the data, 1: always told apart)"),
+                NumberText.share(student.auc),
+                "AUC of the strongest classifier (0.5: like the data, 1: always told apart)"),
             .init(
                 NumberText.share(teacher.auc), "the same for the teacher with \(counted(whole.networkCalls, "call"))"),
             .init(NumberText.figure(whole.secondsPerExample / own.secondsPerExample) + "×", "as fast as that teacher"),
         ]
     }
 
-    ///                                   student   teacher   other data
-    ///     AUC of the strongest judge      0.683     0.671        0.507
-    ///       network on raw numbers        0.590     0.581        0.507
-    ///       boosted trees                 0.683     0.671        0.496
-    ///     distance                        0.120     0.090        0.011
-    ///     coverage                        0.951     0.955        0.968
+    ///                                      student   teacher   other data
+    ///     AUC of the strongest classifier    0.683     0.671        0.507
+    ///       network on raw numbers           0.590     0.581        0.507
+    ///       boosted trees                    0.683     0.671        0.496
+    ///     distance                           0.120     0.090        0.011
+    ///     coverage                           0.951     0.955        0.968
     func verdictSection(_ noun: ExampleNoun) -> EvaluationSummary.Section {
         let verdicts = [student, teacher, otherData]
         var table = [["", "student", "teacher", "other data"]]
-        table.append(["AUC of the strongest judge"] + verdicts.map { NumberText.share($0.auc) })
+        table.append(["AUC of the strongest classifier"] + verdicts.map { NumberText.share($0.auc) })
         for judge in student.judges.map(\.judge) {
             let opinions = verdicts.map { $0.judges.first { $0.judge == judge } }
             table.append(["  " + judge] + opinions.map { $0.map { NumberText.share($0.auc) } ?? "–" })
@@ -86,8 +87,8 @@ extension Judgement {
             sentences: [student.text(on: noun.plural)] + (copies.map { [$0.finding(on: "student")] } ?? []),
             items: student.differences, table: table,
             note:
-                "The judges had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
-                + "they had not learnt. The column \"other data\" compares real \(noun.plural) with each other: no generator can do "
+                "The classifiers had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
+                + "they were not trained on. The column \"other data\" compares real \(noun.plural) with each other: no generator can do "
                 + "better. A lower AUC and distance are better, and a higher coverage.")
     }
 
@@ -108,7 +109,7 @@ extension Judgement {
             sentences: [worth] + (advice(run).map { [$0] } ?? []),
             table: [["", "network calls", "ms a sample", "AUC", "distance", "coverage"]] + rows,
             note:
-                "Judges with fewer examples find less, so compare these AUCs only with each other. Times are those of one rank."
+                "Classifiers find fewer differences with fewer examples, so compare these AUCs only with each other. Times are those of one rank."
         )
     }
 
@@ -138,7 +139,7 @@ extension Judgement {
         guard !student.passes, student.auc > 0.55 else { return nil }
         if student.isWorse(than: teacher) {
             return
-                "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more calls."
+                "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more network calls."
         }
         if run.teacherIsGiven {
             return

@@ -150,7 +150,7 @@ extension PixelSpread {
     }
 
     fileprivate var text: String {
-        "the mean \(NumberText.figure(mean)) and the deviation \(NumberText.figure(variance.squareRoot()))"
+        "the mean \(NumberText.figure(mean)) and the standard deviation \(NumberText.figure(variance.squareRoot()))"
     }
 }
 

@@ -104,12 +104,12 @@ enum BenchmarkRanks {
 struct SampleBenchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "sample",
-        abstract: "Time how fast student and teacher draw. The teacher makes 35 and 511 network calls.")
+        abstract: "Time the sampling of student and teacher. The teacher makes 35 and 511 network calls.")
 
     @OptionGroup var subject: BenchmarkSubject
     @OptionGroup var format: BenchmarkFormat
 
-    @Option(help: "Images at a time.")
+    @Option(help: "Images per batch.")
     var batch = 4
 
     func validate() throws {
@@ -151,13 +151,13 @@ struct ModelBenchCommand: ParsableCommand {
     @Option(help: "What to time: forward, lora, train or decode. Default: forward, lora and decode.")
     var part: [ModelBenchmark.Part] = []
 
-    @Option(help: "Calls to time.")
+    @Option(help: "Network calls to time.")
     var repeats = 3
 
     @Option(help: "Threads. Default: the processor's cores.")
     var threads: Int?
 
-    @Flag(help: "Compute in float32, even if the processor knows bfloat16.")
+    @Flag(help: "Compute in float32, even if the processor supports bfloat16.")
     var float32 = false
 
     @OptionGroup var format: BenchmarkFormat
@@ -196,7 +196,7 @@ struct KernelsBenchCommand: ParsableCommand {
         commandName: "kernels",
         abstract: "Time each operation of a network, and compare it with the peak of the machine.",
         discussion: """
-            With a configuration, an operation gets the images of a microbatch, and otherwise a whole batch.
+            Operations are timed on a microbatch if you name a configuration, and otherwise on a whole batch.
             """)
 
     @OptionGroup var subject: BenchmarkSubject

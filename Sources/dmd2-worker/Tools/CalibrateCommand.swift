@@ -9,7 +9,7 @@ struct CalibrateCommand: ParsableCommand {
     static let configuration = ToolDescription.calibrate.configuration(
         discussion: """
             It starts the distillation in memory with different weights, and writes nothing. It looks for the weight at \
-            which the number GAN/DM gradient of dmd2 status has the value of --fraction. It needs the teacher in the run \
+            which the figure "GAN/DM gradient" in dmd2 status equals --fraction. It needs the teacher in the run \
             folder. If distil.ganWeight is 0, it begins with \(GanWeightCalibration.firstWeight).
             """)
 
@@ -19,7 +19,7 @@ struct CalibrateCommand: ParsableCommand {
     @OptionGroup var overrides: ConfigurationOverrides
     @OptionGroup var format: BenchmarkFormat
 
-    @Option(help: "The length of the GAN gradient at an image, divided by that of the matching gradient.")
+    @Option(help: "The target norm of the GAN gradient, relative to the distribution-matching gradient.")
     var fraction = 0.05
 
     @Option(help: "Student updates to measure, after the warm-up of the learning rates.")

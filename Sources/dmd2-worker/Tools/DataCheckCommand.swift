@@ -20,10 +20,10 @@ struct DataCheckCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "What data.source would name: a folder, or a .zip, .tar, .txt, .csv, .h5, .nc or .npy file, or several.")
+        help: "The data: a folder, or one or more .zip, .tar, .txt, .csv, .h5, .nc or .npy files.")
     var paths: [String]
 
-    @Option(help: "Write a picture (.png) that shows some of the pictures.")
+    @Option(help: "Write a contact sheet (.png) of some of the pictures.")
     var sheet: String?
 
     @Flag(help: "Also list each picture with its caption or class, as a run would read it.")

@@ -14,9 +14,9 @@ struct PlanCommand: ParsableCommand {
     static let configuration = ToolDescription.plan.configuration(
         discussion: """
             It measures the speed of this machine, or takes it from --rates or --tflops. The exit code is 69 if the run \
-            does not fit into memory. With --ranks, it is 69 if one of these numbers does not fit.
+            does not fit into memory. With --ranks, it is 69 if the run does not fit with one of the numbers listed.
 
-            With launch.device, it compiles the programs of the run, which takes minutes, and tells only the memory that \
+            With launch.device, it compiles the programs of the run, which takes minutes, and reports only the memory that \
             they need. For cuda, this machine needs no GPU.
             """)
 

@@ -12,12 +12,12 @@ struct PromptOptions: ParsableArguments {
     @Option(name: .customLong("prompts"), help: "A file with a prompt in each line.")
     var file: String?
 
-    @Flag(help: "Draw with the teacher, which needs many network calls for a picture or an array.")
+    @Flag(help: "Sample from the teacher, which needs many network calls per sample.")
     var teacher = false
 
     @Option(
         help:
-            "How strictly the picture follows the prompt; 1 = without guidance. Default: 2, of a published model its own."
+            "How strictly the picture follows the prompt; 1 = without guidance. Default: 2, or a published model's own value."
     )
     var guidance: Float?
 
@@ -46,15 +46,15 @@ struct PromptOptions: ParsableArguments {
 
 /// The options that only a published model has.
 struct StableDiffusionOptions: ParsableArguments {
-    @Option(help: "Steps of a picture. Default: 20, and at most 4 for a student.")
+    @Option(help: "Sampling steps per picture. Default: 20, and at most 4 for a student.")
     var steps: Int?
 
-    @Option(help: "Size of a picture in pixels, such as 512 or 768x512. Default: that of the training.")
+    @Option(help: "Size of a picture in pixels, such as 512 or 768x512. Default: the size used in training.")
     var size: PictureSize?
 
     @Option(
         help:
-            "A file or folder of TAESD, which finishes a picture faster and with less detail than the model's own decoder."
+            "A file or folder with TAESD, a small decoder that is faster than the model's own but gives less detail."
     )
     var decoder: String?
 

@@ -9,7 +9,7 @@ import DMDTraining
 /// Measures how processes sum their gradients. It starts them with mpirun.
 struct ReduceBenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reduce", abstract: "Time how ranks sum their gradients, and compare the bits.",
+        commandName: "reduce", abstract: "Time how ranks sum their gradients, and check that the sums are identical.",
         shouldDisplay: false)
 
     @OptionGroup var format: BenchmarkFormat
@@ -17,7 +17,7 @@ struct ReduceBenchCommand: AsyncParsableCommand {
     @Option(help: "Number of processes on this machine.")
     var ranks = 2
 
-    @Option(help: "Sums of each kind and size.")
+    @Option(help: "Repetitions for each method and size.")
     var rounds = 11
 
     func validate() throws {
@@ -38,7 +38,7 @@ struct ReduceRankCommand: ParsableCommand {
 
     @OptionGroup var format: BenchmarkFormat
 
-    @Option(help: "Sums of each kind and size.")
+    @Option(help: "Repetitions for each method and size.")
     var rounds: Int
 
     func run() throws {

@@ -19,11 +19,11 @@ struct SampleCommand: ParsableCommand {
               dmd2 sample --prompt "green heart"
               dmd2 sample runs/emoji --prompt "red apple" --output apple.png
 
-            Name a folder of Stable Diffusion (v1.5, XL, 3, 3.5), PixArt-Σ or DiT to draw with that:
+            Name a folder of Stable Diffusion (v1.5, XL, 3, 3.5), PixArt-Σ or DiT to sample from that model:
 
               dmd2 sample sd15 --prompt "a red fox in the snow" --output fox.png
 
-            Name a folder with a UNet2DModel of diffusers to see what it draws:
+            Name a folder with a UNet2DModel of diffusers to see its samples:
 
               dmd2 sample ddpm-cifar10 --images 16 --output pictures.png
 
@@ -37,18 +37,18 @@ struct SampleCommand: ParsableCommand {
 
               dmd2 sample runs/cifar10 --images 10000 --output pictures/
 
-            End it in .tif to get a page for each picture, in the units of the pictures that the run has learnt:
+            Name a .tif file to get a page for each picture, in the units of the training pictures:
 
               dmd2 sample runs/cells --images 100 --output cells.tif
 
-            Without --prompt it draws the labels of a run. --teacher draws as the run's evaluation does. Without \
+            Without --prompt it generates samples of a run's classes. --teacher samples as the run's evaluation does. Without \
             --seed, the first images are the same as in the run's evaluation.
             """)
 
     @Argument(
         help: """
             A run folder, a configuration file, a file of weights, or a published model. Default: with --prompt \
-            the student that comes with the programs; else the only live run under runs/, or the latest.
+            the bundled student; otherwise the only live run under runs/, or the latest.
             """)
     var network: String?
 
@@ -58,15 +58,15 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         name: [.long, .customLong("examples")],
-        help: "Number of images or examples. Default: one for each prompt, 100 images, or 1,000 examples.")
+        help: "Number of samples. Default: one for each prompt, 100 images, or 1,000 rows or arrays.")
     var images: Int?
 
-    @Option(help: "Labels to draw in turn, such as 3,5. Default: all.")
+    @Option(help: "Class labels to generate in turn, such as 3,5. Default: all.")
     var labels: NumberList<Int>?
 
     @Option(
         help:
-            "Conditions of each example, in the order of data.conditions, such as 65536 or gamma,-0.3; or a file with a row for each example. Default: those of some of the data."
+            "Conditions for all samples, in the order of data.conditions, such as 65536 or gamma,-0.3; or a file with a row for each sample. Default: conditions taken from the data."
     )
     var conditions: NumberList<String>?
 
@@ -75,12 +75,12 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         help: """
-            What computes the networks: cpu, cuda, or the path of a plugin; see "Devices" in the manual. The first pictures \
-            of a size wait for a compiler.
+            Where the networks run: cpu, cuda, or the path of a plugin; see "Devices" in the manual. The first pictures \
+            of each size take longer with a plugin, because the network is compiled first.
             """)
     var device = "cpu"
 
-    @Option(help: "The step of the checkpoint.")
+    @Option(help: "Use the checkpoint of this training step.")
     var step: Int?
 
     @Flag(help: "Use the trained weights or their moving average. Default: evaluate.student.")
@@ -88,7 +88,7 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         help: """
-            The file to write: one picture (.png), a page for each picture (.tif), numbers for labels (.safetensors), or arrays and tables \
+            The file to write: one picture (.png), a page for each picture (.tif), images of classes as tensors (.safetensors), or arrays and tables \
             (.h5, .csv, .tsv, .csv.gz, .npy, .npz). The last two also take a run's pictures. A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
             """)
     var output: String?

@@ -14,7 +14,7 @@ struct ScaleBenchCommand: ParsableCommand {
         commandName: "scale",
         abstract: "Time the training cycle of one rank among many machines, with a simulated network.",
         discussion: """
-            The rank takes its real steps on random images, and each message takes as long as the network would need. With \
+            The rank runs real training steps on random images, and each message takes as long as the network would need. With \
             --tflops, nothing is computed: each operation takes as long as on such a machine, and a model of any size fits.
             """)
 

@@ -8,13 +8,13 @@ import Glibc
 struct ServeCommand: ParsableCommand {
     static let configuration = ToolDescription.serve.configuration(
         discussion: """
-            Open the printed address in a browser. Without a network it draws with the student that comes with the programs.
+            Open the printed address in a browser. Unless you name a run or a file, it uses the bundled student.
             """)
 
     @Argument(help: "A run folder, a configuration file, or a file of weights.")
     var network: String?
 
-    @Flag(help: "Draw with the teacher, which needs many network calls for a picture.")
+    @Flag(help: "Sample from the teacher, which needs many network calls per picture.")
     var teacher = false
 
     @Option(help: "The port of the page.")

@@ -5,7 +5,7 @@ import DMDRuns
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "config",
-        abstract: "List the configurations that come with the programs, print one, or choose one for your data.",
+        abstract: "List the bundled configurations, print one, or choose one for your data.",
         discussion: """
             Other commands take these names in place of a file. To change one, write it to a file of yours:
 

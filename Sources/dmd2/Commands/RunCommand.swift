@@ -21,7 +21,8 @@ struct RunCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Run on the machines of a file with lines NAME slots=N, with a rank in each slot.", valueName: "file"))
+            "Run on the machines that a file lists as NAME slots=N, with one rank (worker process) per slot.",
+            valueName: "file"))
     var hosts: String?
 
     @OptionGroup var budget: BudgetOptions
@@ -85,7 +86,7 @@ struct SupervisedRun {
 struct PairsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pairs",
-        abstract: "Run a configuration up to the pairs for its regression loss.",
+        abstract: "Run until the teacher has made the noise-sample pairs for the regression loss.",
         discussion: "Use dmd2 run to continue. Existing pairs are kept.")
 
     @Argument(help: "The configuration or run folder, with distil.regressionWeight above 0.")

@@ -229,7 +229,7 @@ extension ArrayKind {
     }
 
     private var noteOnEarlierWays: String {
-        "run.defaults \(configuration.run.defaults) keeps that version's transform, which knows neither the nature of each column nor "
+        "run.defaults \(configuration.run.defaults) keeps that version's transform, which knows neither the type of each column nor "
             + "the order of a shower's axes; for a new run, leave the key out"
     }
 
