@@ -8,11 +8,16 @@ struct DMD2: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmd2", abstract: "Distil diffusion models into one-step students, on CPUs.",
         discussion: """
-            Start with dmd2 run digits, and follow the run with dmd2 status. The manual lists the exit codes.
+            A first generator takes a minute:
+
+              dmd2 example diamonds
+              dmd2 run diamonds.csv --minutes 1
+              dmd2 sample runs/diamonds --examples 1000 --output samples.csv
             """,
         version: "dmd2 \(Version.current)",
         subcommands: [
-            RunCommand.self, ConfigCommand.self, ForwardedCommand<Doctor>.self, ForwardedCommand<Plan>.self,
+            RunCommand.self, ExampleCommand.self, ConfigCommand.self, ForwardedCommand<Doctor>.self,
+            ForwardedCommand<Plan>.self,
             PairsCommand.self, ForwardedCommand<Calibrate>.self, StatusCommand.self, SetCommand.self,
             CheckpointCommand.self, StopCommand.self, EventsCommand.self, ExplainCommand.self,
             ForwardedCommand<Sample>.self, ForwardedCommand<Serve>.self, DataCommand.self, KeysCommand.self,
