@@ -2,15 +2,16 @@ import DMDCoordination
 import DMDRuns
 import Foundation
 
-/// Shows a run's progress on standard error. On a terminal, it redraws a bar. Elsewhere, it writes a line every ten
-/// seconds if something has changed.
+/// Shows a run's progress on standard error. On a terminal, it redraws a bar. Elsewhere, it writes a line at least
+/// every ten seconds.
 actor ProgressDisplay {
     private let folder: RunFolder
     /// The coordinator that is shown; nil until it is started.
     private var coordinator: pid_t?
     private let isTerminal = StandardError.isTerminal
     private var lastLine: ContinuousClock.Instant?
-    private var lastText = ""
+    private var stepBegan = ContinuousClock.now
+    private var lastStep = 0
     private var lastStage: String?
     private var lastMessage = ""
 
@@ -52,17 +53,19 @@ actor ProgressDisplay {
             lastMessage = status.message
             return
         }
+        if status.stage != lastStage || status.step != lastStep { (stepBegan, lastStep) = (.now, status.step) }
+        // A step can take minutes, and the whole evaluation is one.
+        let seconds = (ContinuousClock.now - stepBegan) / .seconds(1)
+        let wait = seconds < 5 ? "" : ", \(shortDuration(seconds: seconds)) in this step"
         if isTerminal {
-            StandardError.redraw(ProgressLine.bar(status, columns: StandardError.columns - 1))
+            StandardError.redraw(
+                ProgressLine.bar(status, columns: max(0, StandardError.columns - 1 - wait.count)) + wait)
         } else if status.stage != nil, status.stage != lastStage || isLineDue {
             lastLine = .now
-            // A step can take minutes, so the text may still be the same.
-            let text = ProgressLine.plain(status)
-            if text != lastText { StandardError.write(text + "\n") }
-            lastText = text
+            StandardError.write(ProgressLine.plain(status) + wait + "\n")
         }
         lastStage = status.stage
     }
 
-    private var isLineDue: Bool { lastLine.map { ContinuousClock.now - $0 >= .seconds(10) } ?? true }
+    private var isLineDue: Bool { lastLine.map { ContinuousClock.now - $0 >= .seconds(7.5) } ?? true }
 }

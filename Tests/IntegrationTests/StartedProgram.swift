@@ -56,7 +56,10 @@ final class StartedProgram: Sendable {
             if process.isRunning { return nil }
             return process.terminationReason == .exit ? process.terminationStatus : 128 + process.terminationStatus
         }
-        return exitCode.map { Outcome(exitCode: $0, output: Self.text(outputPath), errors: Self.text(errorPath)) }
+        guard let exitCode else { return nil }
+        // Whether a program says that it is still at work depends on the load of the machine.
+        let lines = Self.text(errorPath).components(separatedBy: "\n").filter { !$0.hasPrefix("still ") }
+        return Outcome(exitCode: exitCode, output: Self.text(outputPath), errors: lines.joined(separator: "\n"))
     }
 
     private static func newFile(_ path: String) throws -> FileHandle {

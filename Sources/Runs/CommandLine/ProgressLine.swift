@@ -80,6 +80,20 @@ package struct StepsDisplay {
     package func finish() { StandardError.eraseLine() }
 }
 
+extension StandardError {
+    /// Does work that has no steps to count, and says every eight seconds that it goes on.
+    package static func showing<Value>(_ activity: String, while work: () throws -> Value) rethrows -> Value {
+        let (ended, began) = (DispatchSemaphore(value: 0), ContinuousClock.now)
+        Thread.detachNewThread {
+            while ended.wait(timeout: .now() + 8) == .timedOut {
+                write("still \(activity), \(shortDuration(seconds: (ContinuousClock.now - began) / .seconds(1)))\n")
+            }
+        }
+        defer { ended.signal() }
+        return try work()
+    }
+}
+
 /// A short duration: `48s`, `2m 05s`, `3h 12m`.
 package func shortDuration(seconds: Double) -> String {
     guard seconds.isFinite, seconds < 1e9 else { return "-" }

@@ -29,7 +29,9 @@ package struct RunCheck: Codable, Sendable {
     /// Asks `dmd2-worker check`. `arguments` are those that the run is started with.
     ///
     /// Throws a `CommandFailure` with the worker's words if the run cannot begin.
-    package init(asking arguments: [String]) throws { self = try WorkerAnswer.asking(["check"] + arguments) }
+    package init(asking arguments: [String]) throws {
+        self = try WorkerAnswer.asking(["check"] + arguments, "checking the data and the settings")
+    }
 }
 
 /// The settings that the worker has chosen for some data and minutes.
@@ -46,7 +48,9 @@ package struct ChosenRun: Codable, Sendable {
     }
 
     /// Asks `dmd2-worker choose`. Throws a `CommandFailure` with the worker's words if it cannot.
-    package init(asking arguments: [String]) throws { self = try WorkerAnswer.asking(["choose"] + arguments) }
+    package init(asking arguments: [String]) throws {
+        self = try WorkerAnswer.asking(["choose"] + arguments, "reading the data and timing the networks")
+    }
 }
 
 /// What a command of the worker prints for another program, as one line of JSON.
@@ -54,7 +58,7 @@ package enum WorkerAnswer<Content: Codable & Sendable>: Codable, Sendable {
     case sound(Content)
     case refused(status: ExitStatus, reason: String)
 
-    fileprivate static func asking(_ arguments: [String]) throws -> Content {
+    fileprivate static func asking(_ arguments: [String], _ activity: String) throws -> Content {
         let worker = Process()
         let output = Pipe()
         worker.executableURL = URL(fileURLWithPath: try Installation.program("dmd2-worker"))
@@ -62,7 +66,7 @@ package enum WorkerAnswer<Content: Codable & Sendable>: Codable, Sendable {
         worker.standardInput = FileHandle.nullDevice
         worker.standardOutput = output
         try worker.run()
-        let bytes = output.fileHandleForReading.readDataToEndOfFile()
+        let bytes = StandardError.showing(activity, while: output.fileHandleForReading.readDataToEndOfFile)
         worker.waitUntilExit()
         guard let answer = try? JSONDecoder().decode(Self.self, from: bytes) else {
             let status = worker.terminationReason == .exit ? ExitStatus(rawValue: worker.terminationStatus) : nil
