@@ -174,10 +174,19 @@ public struct Student: Sendable {
     }
 
     /// ``writeONNX(to:)`` with lines for the model's description. With a `mesh`, it is for Geant4's example Par04, and the only
-    /// condition must be the energy of the particle, in MeV.
-    package func writeONNX(to path: String, about: [String], for mesh: Par04Mesh? = nil) throws(DMDError) {
+    /// condition must be the energy of the particle, in MeV. If it `isNamed`, it has the data's names and axes.
+    package func writeONNX(to path: String, about: [String], isNamed: Bool = false, for mesh: Par04Mesh? = nil)
+        throws(DMDError)
+    {
         let (graph, transform) = try graph(for: mesh)
-        let file = graph.onnxFile(about: about + transform.about)
+        // Pictures, and the arrays of some stored students, have no names.
+        let fields =
+            self.transform?.fields
+            ?? ArrayTransform.Fields(
+                values: [Field(name: "examples", sizes: transform.sizes)],
+                conditions: transform.fields?.conditions
+                    ?? [Field(name: "conditions", sizes: [transform.conditionCount])].filter { $0.width > 0 })
+        let file = graph.onnxFile(about: about + transform.about, named: isNamed ? fields : nil)
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 

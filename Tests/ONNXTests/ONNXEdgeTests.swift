@@ -13,13 +13,13 @@ struct ONNXEdgeTests {
     /// From `x` of `width` numbers, the time `t` and a `label`, to `y`.
     private func graph(_ nodes: [Node], _ arrays: KeyValuePairs<String, StoredArray>, width: Int = 2) -> Graph {
         let inputs = [
-            GraphPort("x", width: width, .float32), GraphPort("t", width: 1, .int64),
-            GraphPort("label", width: 1, .int64),
+            GraphPort("x", sizes: [width], .float32), GraphPort("t", sizes: [1], .int64),
+            GraphPort("label", sizes: [1], .int64),
         ]
         var graph = Graph(
             producer: "pytorch", inputs: inputs, nodes: nodes,
             initializers: arrays.map { StoredArray(name: $0, sizes: $1.sizes, type: $1.type, data: $1.data) },
-            output: GraphPort("y", width: width, .float32))
+            output: GraphPort("y", sizes: [width], .float32))
         graph.kinds = ["w": "PARAMETER"]
         return graph
     }

@@ -1,38 +1,46 @@
+import DMDFiles
 import DMDONNX
 import DMDTensors
 
 extension StudentGraph {
     /// The student as an ONNX model. Each input is `[N, numbers]`. The outputs are `examples` `[N, numbers]`, NaN where
     /// refused, and `status` `[N, 1]`. `about` are lines for its description.
-    package func onnxFile(about: [String] = []) -> [UInt8] {
-        let file = ONNXFile(self)
+    ///
+    /// With `fields`, each array or column of the data is an input or an output of its own, with its name and its axes.
+    package func onnxFile(about: [String] = [], named fields: ArrayTransform.Fields? = nil) -> [UInt8] {
+        let file = ONNXFile(self, fields)
         return Graph(
             producer: "swift-dmd2", inputs: file.inputs, nodes: file.nodes, initializers: file.constants,
-            output: GraphPort("examples", width: output.count, ONNXFile.type(of: output))
-        ).file(
-            about: about.joined(separator: "\n"), furtherOutputs: [GraphPort("status", width: 1, .int32)],
-            batchName: "N")
+            output: file.outputs[0]
+        ).file(about: about.joined(separator: "\n"), furtherOutputs: Array(file.outputs.dropFirst()), batchName: "N")
     }
 }
 
 /// A ``StudentGraph`` in the operators of ONNX's set 17.
 private struct ONNXFile {
-    private(set) var nodes: [Node] = [], constants: [StoredArray] = [], inputs: [GraphPort] = []
+    private(set) var nodes: [Node] = [], constants: [StoredArray] = []
+    private(set) var inputs: [GraphPort] = [], outputs: [GraphPort] = []
+    /// Keeps the names of inner values apart from those of the data, which may well be `v1` or `c2`.
+    private let prefix: String
 
-    init(_ graph: StudentGraph) {
+    init(_ graph: StudentGraph, _ fields: ArrayTransform.Fields?) {
+        prefix = fields == nil ? "" : "dmd2:"
         var names: [String] = []
         func name(_ value: StudentGraph.Value) -> String { names[value.index] }
         // Which values have a row for each example. Constants, and what follows from them alone, have a single one.
         var hasRows: [Bool] = []
         for (operation, own) in graph.operations {
             hasRows.append(operation.operands.contains { hasRows[$0.index] })
-            let (result, count) = ("v\(names.count)", own.count)
+            let (result, count) = ("\(prefix)v\(names.count)", own.count)
             switch operation {
             case .input(let input):
-                inputs.append(GraphPort(input, width: count, Self.type(of: own)))
-                names.append(input)
                 hasRows[own.index] = true
-                continue
+                guard input == "conditions", let fields else {
+                    inputs.append(GraphPort(input, sizes: [count], Self.type(of: own)))
+                    names.append(input)
+                    continue
+                }
+                join(fields.conditions, as: result, Self.type(of: own))
             case .constant(let numbers):
                 names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
                 continue
@@ -114,8 +122,48 @@ private struct ONNXFile {
         }
         add("Cast", [name(graph.status)], "status", ["to": NumberType.int32.rawValue])
         let refused = constant([StudentGraph.Status.refused.rawValue], .int32, [])
-        add("Equal", ["status", refused], "refused")
-        add("Where", ["refused", constant(.nan, like: graph.output), name(graph.output)], "examples")
+        let (examples, type) = (prefix + "examples", Self.type(of: graph.output))
+        add("Equal", ["status", refused], prefix + "refused")
+        add("Where", [prefix + "refused", constant(.nan, like: graph.output), name(graph.output)], examples)
+        if let fields {
+            split(examples, into: fields.values, type)
+        } else {
+            outputs = [GraphPort(examples, sizes: [graph.output.count], type)]
+        }
+        outputs.append(GraphPort("status", sizes: [1], .int32))
+    }
+
+    /// Adds an input for each field, and puts their numbers side by side.
+    private mutating func join(_ fields: [Field], as result: String, _ type: NumberType) {
+        var parts: [String] = []
+        for field in fields {
+            let input = port(field, type)
+            inputs.append(input)
+            parts.append(shaped(input.name, [field.width]))
+        }
+        if !parts.isEmpty { add("Concat", parts, result, ["axis": 1]) }
+    }
+
+    /// Adds an output for each field.
+    private mutating func split(_ rows: String, into fields: [Field], _ type: NumberType) {
+        for (field, places) in zip(fields, fields.ranges) {
+            let (output, part) = (port(field, type), "\(rows)\(places.lowerBound)")
+            outputs.append(output)
+            let bounds = [places.lowerBound, places.upperBound, 1].map { constant(integers: [$0]) }
+            add("Slice", [rows] + bounds, part)
+            shaped(part, field.sizes, as: output.name)
+        }
+    }
+
+    /// A name that is taken gets an underscore.
+    private func port(_ field: Field, _ type: NumberType) -> GraphPort {
+        var name = field.name
+        while name.wholeMatch(of: /status|noise[0-9]*/) != nil
+            || (inputs + outputs).contains(where: { $0.name == name })
+        {
+            name += "_"
+        }
+        return GraphPort(name, sizes: field.sizes, type)
     }
 
     static func type(of value: StudentGraph.Value) -> NumberType { value.isFloat64 ? .float64 : .float32 }
@@ -148,7 +196,7 @@ private struct ONNXFile {
     /// A value with these sizes after its first axis, which takes what is left. Returns its name.
     @discardableResult
     private mutating func shaped(_ value: String, _ sizes: [Int], as name: String? = nil) -> String {
-        let name = name ?? "s\(nodes.count)"
+        let name = name ?? "\(prefix)s\(nodes.count)"
         add("Reshape", [value, constant(integers: [-1] + sizes)], name)
         return name
     }
@@ -156,7 +204,7 @@ private struct ONNXFile {
     /// A constant's `count` numbers in as many rows as `model` has, or in one. `Concat` does not broadcast.
     private mutating func rows(of numbers: String, count: Int, like model: String?) -> String {
         guard let model else { return shaped(numbers, [count]) }
-        let name = "r\(nodes.count)"
+        let name = "\(prefix)r\(nodes.count)"
         add("Shape", [model], name + "count", ["end": 1])
         add("Concat", [name + "count", constant(integers: [count])], name + "sizes", ["axis": 0])
         add("Expand", [numbers, name + "sizes"], name)
@@ -188,7 +236,7 @@ private struct ONNXFile {
 
     private mutating func constant(_ numbers: [some BitwiseCopyable], _ type: NumberType, _ sizes: [Int]) -> String {
         var array = StoredArray(numbers, type, sizes: sizes)
-        array.name = "c\(constants.count)"
+        array.name = "\(prefix)c\(constants.count)"
         constants.append(array)
         return array.name
     }

@@ -12,9 +12,9 @@ package struct GraphPort: Sendable, Equatable {
     package var sizes: [Int] { declaredSizes.dropFirst().compactMap(\.self) }
     package var width: Int { sizes.reduce(1, *) }
 
-    /// `[batch, width]`.
-    package init(_ name: String, width: Int, _ type: NumberType) {
-        (self.name, self.type, declaredSizes) = (name, type, [nil, width])
+    /// `sizes` follow the batch.
+    package init(_ name: String, sizes: [Int], _ type: NumberType) {
+        (self.name, self.type, declaredSizes) = (name, type, [nil] + sizes)
     }
 
     init(_ message: Message) throws {

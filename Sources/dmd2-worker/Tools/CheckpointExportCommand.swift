@@ -17,7 +17,7 @@ struct CheckpointExportCommand: ParsableCommand {
             It takes the newest good checkpoint, or the one that --step names.
 
             A student becomes a C file if --output ends in .c, and an ONNX model if it ends in .onnx. Its network \
-            must be an mlp, dit, grid or rings, without captions and autoencoder. That of an ONNX teacher becomes .onnx, or \
+            must be an mlp, dit, grid or rings, without captions and autoencoder. The student of an ONNX teacher becomes .onnx, or \
             .safetensors for the class that the teacher was exported from.
 
             A student of Stable Diffusion becomes a folder that diffusers reads:
@@ -29,11 +29,12 @@ struct CheckpointExportCommand: ParsableCommand {
 
     @OptionGroup var argument: RunArgument
 
-    @Option(help: "The network.")
+    @Option(help: "Which network to export.")
     var role: ExportedRole
 
     @Flag(
-        help: "Write the trained weights or their moving average. Default: the average; for a student evaluate.student."
+        help:
+            "Write the trained weights or their moving average. Default: evaluate.student for a student, otherwise the average."
     )
     var values: ExportedValuesFlag?
 
@@ -52,7 +53,10 @@ struct CheckpointExportCommand: ParsableCommand {
             valueName: "millimetres"))
     var layerDepth: Double?
 
-    @Flag(help: "Write numbers of 16 bits, for a file of half the size.")
+    @Flag(help: "Give the ONNX model an input or output for each column or array of the data, with its name and axes.")
+    var named = false
+
+    @Flag(help: "Write 16-bit numbers, which halves the size of the file.")
     var half = false
 
     @Option(help: "Also write a safetensors file with inputs and results of the network, to test other programs.")
@@ -62,13 +66,18 @@ struct CheckpointExportCommand: ParsableCommand {
     var json = false
 
     func validate() throws {
+        if named, !output.hasSuffix(".onnx") || program != nil || example != nil {
+            throw ValidationError("--named needs an output that ends in .onnx, and does not go with --for or --example")
+        }
         guard let layerDepth else { return }
         guard program == .par04, layerDepth > 0, layerDepth.isFinite else {
             throw ValidationError("--layer-depth is a number of millimetres above 0, and goes with --for par04 only")
         }
     }
 
-    func run() throws {
+    func run() throws { try StandardError.showing("exporting", while: write) }
+
+    private func write() throws {
         let folder = try argument.folder()
         let configuration = try folder.configuration()
         for path in [output, example].compactMap(\.self) { try configuration.checkIsNoInput(path) }
@@ -132,7 +141,7 @@ struct CheckpointExportCommand: ParsableCommand {
             try checkIsNoProgram(output)
             try student.writeC(to: output, about: [configuration.origin(of: export)])
         } else {
-            try student.writeONNX(to: output, about: [configuration.origin(of: export)])
+            try student.writeONNX(to: output, about: [configuration.origin(of: export)], isNamed: named)
         }
         if let example, let kind {
             let conditions = try kind.someConditions(count: 100)
