@@ -3,6 +3,9 @@ import Foundation
 
 /// The page about a run: one HTML file that needs nothing else, neither network nor scripts.
 package enum Report {
+    /// A notebook shows the page up to here.
+    private static let endOfSummary: Markup = "<!-- end of summary -->"
+
     package static func html(_ contents: ReportContents) -> String {
         let page: Markup = """
             <!DOCTYPE html>
@@ -23,6 +26,7 @@ package enum Report {
             \(section("Samples", contents.grids, list: "grids", grid))
             \(plots("Samples", contents, .examples))
             \(section("Pairs of columns", contents.scatters, list: "curves") { PairPlot($0).markup })
+            \(Self.endOfSummary)
             \(contents.rows.map(answer))
             \(contents.result.map(figures))
             \(section("Showers", contents.distributions, list: "curves") { DistributionPlot($0).markup })

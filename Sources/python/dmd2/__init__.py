@@ -10,9 +10,10 @@ Failures raise `dmd2.Error`. Doubts, and whatever is left out, are reported with
 from ._distil import distil
 from ._export import export
 from ._messages import Error
+from ._programs import example
 from ._programs import main as main
 from ._student import Student
 
-__all__ = ["Error", "Student", "distil", "export"]
+__all__ = ["Error", "Student", "distil", "example", "export"]
 
 Error.__module__ = Student.__module__ = __name__

@@ -16,6 +16,7 @@ from ._folder import Folder, recorded
 from ._graph import Graph
 from ._messages import BAD_DATA, Error, listed, warn
 from ._programs import command
+from ._progress import shown
 from ._schedule import schedule_text
 from ._student import Student
 from ._types import Data, Module, PathName
@@ -38,23 +39,30 @@ def distil(
     settings: Mapping[str, object] | None = None,
     progress: bool = True,
 ) -> Student:
-    """Distils `model` in about `minutes`, on all cores. `distil(data)` trains a teacher first.
+    """Trains a student on all cores, and returns it.
 
-    model       a module that is called as model(noisy, time, *conditions), or its ONNX file. It stays as it is
-    data        an array, a tensor, a Dataset, a data frame, a dictionary of arrays, or the path of a file or folder,
-                with the numbers that the model saw in its training
-    conditions  an array with a row for each example, a tuple of them in the order of the model's arguments, or a
-                dictionary by their names; for a data frame, a dictionary or a file, the names of columns
-    prediction  epsilon, v, x0, flow, reverseFlow, edm or denoiser; messages call it network.prediction
-    schedule    ddpm, cosine, stableDiffusion, flow or karras, with parameters as in "cosine steps=200 time=fraction";
-                or the betas, or a scheduler of diffusers. By default, the usual one of the prediction.
-                Messages call it network.noiseSchedule
-    calls       of the student's network for one example
-    folder      by default a new one in ./runs. With the same folder, the same call continues the run, and a call with
-                other data or another model is refused. No file of yours in it is replaced
-    fresh       True begins a new run in the folder, and moves the last one to run/previous
-    settings    further keys of the configuration, such as {"launch.ranks": 4}
-    progress    False hides the bar, the routine notes and the table of results, but no warning
+    `distil(model, data)` distils your diffusion model. `distil(data)` first trains a teacher on the data.
+
+    Args:
+        model: A PyTorch module that is called as `model(noisy, time, *conditions)`, or the path of its ONNX file.
+            It is not changed.
+        data: An array, a tensor, a `Dataset`, a data frame, a dictionary of arrays, or the path of a file or folder.
+            With a model, scale the data as you did when you trained it.
+        conditions: What you want to choose when you sample, such as a class or an energy. For a data frame, a
+            dictionary or a file, give the names of columns. Otherwise give an array with a row for each example, a
+            tuple of such arrays in the order of the model's arguments, or a dictionary with their names.
+        prediction: What the model returns: `epsilon`, `v`, `x0`, `flow`, `reverseFlow`, `edm` or `denoiser`.
+            Messages call it `network.prediction`.
+        schedule: The noise schedule of the model's training: `ddpm`, `cosine`, `stableDiffusion`, `flow` or `karras`,
+            with parameters as in `"cosine steps=200 time=fraction"`. An array of betas or a scheduler of diffusers
+            works too. The default is the usual one for the prediction. Messages call it `network.noiseSchedule`.
+        minutes: Roughly how long the run may take.
+        calls: How often the student calls its network for one sample.
+        folder: Where the run is kept. The default is a new folder in `./runs`. Repeating the call with the same folder
+            continues the run, and other data or another model are refused. No file of yours in it is replaced.
+        fresh: Begins a new run in the folder, and moves the last one to `run/previous`.
+        settings: Further configuration keys, such as `{"launch.ranks": 4}`.
+        progress: `False` hides the progress bar, the routine notes and the table of results, but no warning.
     """
     if data is None:
         model, data = None, model
@@ -62,7 +70,8 @@ def distil(
     _check_arguments(model, data, prediction, settings)
     convention = {"network.prediction": prediction, "network.noiseSchedule": schedule_text(schedule)}
     with Folder.opened(folder, fresh) as home:
-        keys = _input_keys(home, model, data, conditions) | convention | {"run.folder": home.run}
+        with shown("storing the data" if model is None else "checking and exporting the model", progress, 1):
+            keys = _input_keys(home, model, data, conditions) | convention | {"run.folder": home.run}
         source = keys.pop("data.source")
         keys = {key: value for key, value in keys.items() if value} | settings
         _check_omissions(home, keys)

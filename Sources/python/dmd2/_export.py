@@ -15,6 +15,7 @@ from ._call import Call, Signature
 from ._examples import named_conditions, read_examples
 from ._graph import CALL_KEY, Graph
 from ._messages import BAD_DATA, Error, listed
+from ._progress import shown
 from ._types import Array, Data, Module, PathName
 
 # The model is tried on at most so many examples.
@@ -27,10 +28,15 @@ DRAWS_RANDOM_NUMBERS = (
 
 
 def export(model: Module, path: PathName, data: Data, *conditions: Data, **named: Data) -> None:
-    """Writes a PyTorch module as the ONNX file that `teacher.weights` takes. The first examples give the sizes.
+    """Writes a PyTorch module as an ONNX file, which the command line takes as `teacher.weights`.
 
-    The file's inputs are the noisy examples, their times, the `conditions`, and those that are `named` like arguments
-    of `forward`. A named number, text, truth value or None is the same in each call, and is no input.
+    Args:
+        model: A module that is called as `model(noisy, time, *conditions)`.
+        path: The file to write. Its weights go into a second file, whose name ends in `.data`.
+        data: A few examples, which give the sizes of the input.
+        conditions: Their conditions, in the order of the model's arguments.
+        named: Conditions by the names of the model's arguments. A single number, text, truth value or `None` is the
+            same in each call, and does not become an input of the file.
     """
     check_module(model)
     signature = Signature(model)
@@ -40,7 +46,8 @@ def export(model: Module, path: PathName, data: Data, *conditions: Data, **named
     arguments = signature.order(list(named))[2:]
     examples = read_examples(data, named_conditions(parts, arguments) | named or None, arguments, has_model=True)
     call = signature.call(examples.form.conditions, examples.constants)
-    write_checked(model, call, examples.inputs(TRIAL_COUNT), Path(path))
+    with shown("checking and exporting the model", after_seconds=5):
+        write_checked(model, call, examples.inputs(TRIAL_COUNT), Path(path))
 
 
 def check_module(model: Module) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 
 class Error(RuntimeError):
-    """What failed, and what to do next. `code` is the exit code of `dmd2`."""
+    """Raised for any failure, with its cause and what to do next. `code` is the exit code of `dmd2`."""
 
     def __init__(self, message: str, code: int = 2) -> None:
         super().__init__(message)

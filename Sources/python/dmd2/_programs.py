@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import IO
 
 from ._messages import Error, warn
+from ._progress import Progress, shown
 
 # What a run says when all is well. Every other note is a warning, so that no new kind of doubt can go unseen.
 ROUTINE = re.compile(
@@ -39,7 +40,7 @@ ROUTINE = re.compile(
 BAD_ENDING = re.compile(r"^(?:the student is unhealthy|stopped before the end).*", re.MULTILINE)
 # The command's cures, as a caller in Python follows them.
 CURES = {
-    r"--fresh": "fresh=True",
+    r"--(fresh|named)": r"\1=True",
     r"set another run\.folder": "name another folder",
     r"--set ([a-z]+\.\w+)=(\d+|NUMBER)\b": r'settings={"\1": \2}',
     r"--set '([a-z]+\.\w+)=\[a, b\]'": r'settings={"\1": ["a", "b"]}',
@@ -55,10 +56,31 @@ def main() -> None:
     os.execv(_program(), [_program(), *sys.argv[1:]])
 
 
-def command(*arguments: object, shows_progress: bool = False) -> None:
-    """Runs `dmd2`. Its doubts become warnings, also if it shows no progress. An interrupt makes a run save and stop."""
-    from tqdm.auto import tqdm
+def example(name: str) -> Path:
+    """Returns the path of a small data set that comes with dmd2.
 
+    Args:
+        name: `diamonds` is a CSV table, `digits` an npz file with `images` and `labels`, and `garments` a zip file of
+            pictures in four classes.
+    """
+    return Path(command("example", "--path", "--", name).rstrip("\n"))
+
+
+def command(*arguments: object, shows_progress: bool | None = None) -> str:
+    """Runs `dmd2`, and returns what it prints. An interrupt makes a run save and stop.
+
+    Its doubts always become warnings. By default, only a command that takes long shows progress.
+    """
+    with shown(f"dmd2 {arguments[0]}", shows_progress is not False, 0 if shows_progress else 5) as progress:
+        ending = _follow([_program(), *map(str, arguments)], progress, tells_routine=bool(shows_progress))
+    if shows_progress:
+        print(ending)
+    for doubt in BAD_ENDING.findall(ending):
+        warn(_for_python(doubt))
+    return ending
+
+
+def _follow(words: list[str], progress: Progress, tells_routine: bool) -> str:
     # The last notes of a command that fails are its reasons. So they wait until it is seen to go on.
     notes: list[str] = []
 
@@ -66,31 +88,24 @@ def command(*arguments: object, shows_progress: bool = False) -> None:
         while notes:
             warn(_for_python(notes.pop(0)))
 
-    with tempfile.TemporaryFile("w+") as output, tqdm(desc="starting", unit="step", disable=not shows_progress) as bar:
-        with _started([_program(), *map(str, arguments)], output) as process:
+    with tempfile.TemporaryFile("w+") as output:
+        with _started(words, output) as process:
             for line in filter(None, map(str.rstrip, process.stderr or ())):
                 text, begins = re.subn(r"^dmd2[\w-]*: (warning: )?", "", line)
                 if step := re.match(r"([^:]+), step (\d+)/(\d+)", line):
                     pass_on_notes()
-                    if shows_progress and bar.desc != step[1]:
-                        bar.set_description_str(step[1], refresh=False)
-                        bar.reset(int(step[3]))
-                    bar.update(int(step[2]) - bar.n)
+                    progress.step(step[1], int(step[2]), int(step[3]))
                 elif ROUTINE.fullmatch(text):
                     pass_on_notes()
-                    if shows_progress:
-                        tqdm.write(text, sys.stderr)
-                elif text not in notes:
+                    if tells_routine:
+                        progress.say(text)
+                elif text not in notes and not line.startswith("still "):
                     notes.append(text if begins or not notes else f"{notes.pop()}\n{text}")
         if process.returncode:
             raise Error(_for_python("\n".join(notes)) or f"dmd2 ended with {process.returncode}", process.returncode)
+        pass_on_notes()
         output.seek(0)
-        ending = output.read()
-        if shows_progress:
-            bar.update((bar.total or 0) - bar.n)
-            tqdm.write(ending)
-    notes += BAD_ENDING.findall(ending)
-    pass_on_notes()
+        return output.read()
 
 
 def _program() -> str:

@@ -1,5 +1,6 @@
 """What a run has made."""
 
+import html
 import json
 import numbers
 import secrets
@@ -34,7 +35,11 @@ _drawn: set[tuple[Path, bool]] = set()
 
 
 class Student:
-    """The result of `distil`. `Student(folder)` opens it again, or any other run. Commands take its `run`."""
+    """A trained generator. `distil` returns one, and `Student(folder)` opens the folder of any run.
+
+    As the result of a notebook's cell, it shows its verdict and its samples. Its attribute `run` is the folder that
+    commands such as `dmd2 sample` take.
+    """
 
     def __init__(self, folder: PathName) -> None:
         place = Path(folder).absolute()
@@ -45,9 +50,25 @@ class Student:
     def __repr__(self) -> str:
         return f"dmd2.Student({str(self.run)!r})"
 
+    def _repr_html_(self) -> str | None:
+        if not self.report.exists():
+            return None
+        summary = self.report.read_text("utf-8").partition("<!-- end of summary -->")[0]
+        # A frame keeps the report's style sheet out of the notebook.
+        return (
+            f'<iframe sandbox title="report" srcdoc="{html.escape(summary)}" '
+            'style="width: 100%; height: 720px; border: 0; resize: vertical"></iframe>'
+            f"<p>Scroll for the plots. The whole report is <code>{html.escape(str(self.report))}</code>.</p>"
+        )
+
+    @property
+    def report(self) -> Path:
+        """The path of the report, a single HTML file for your browser."""
+        return self.run / "report.html"
+
     @property
     def evaluation(self) -> dict[str, Any]:
-        """Student and teacher against held-out data. `report.html` in `run` shows the same."""
+        """The figures of the report, such as `evaluation["verdict"]["student"]["auc"]`."""
         if (found := self._json("evaluation.json")) is None:
             raise Error(f"{self.run} has no evaluation yet; repeat the call that began the run, and let it end")
         return found
@@ -60,14 +81,17 @@ class Student:
         seed: int | None = UNSTATED_SEED,
         teacher: bool = False,
     ) -> Data:
-        """Examples in the form of the data, with their types, names, categories and masks.
+        """Returns samples in the form of the data, with the same types, names, categories and masks.
 
         A tensor comes back as an array, and the columns or arrays of a file as a dictionary. Pictures are an array of
-        [count, height, width, channels], without the last axis if they are grey, in the units of their files.
+        `[count, height, width, channels]` in the units of their files. Grey ones lack the last axis.
 
-        conditions  have a row for each example, or one for all, and come in the order of `distil` or by name. By
-                    default they are those of some of the data. Those of pictures are classes or captions
-        seed        the same one gives the same examples, and so does the default. None draws new ones in each call
+        Args:
+            count: The number of samples. With conditions, the default is one for each of their rows.
+            conditions: A row for each sample, or one for all, by name or in the order that `distil` got. The default
+                takes them from the data. The conditions of pictures are classes or captions.
+            seed: The same seed gives the same samples, and so does the default. `None` draws new ones in each call.
+            teacher: Draws with the teacher instead, for comparison.
         """
         if count is not None and not (isinstance(count, numbers.Integral) and 1 <= count <= 10_000_000):
             raise Error("count is a whole number from 1 to 10,000,000; give conditions as sample(conditions=...)")
@@ -96,15 +120,25 @@ class Student:
             _drawn.add((self.run, teacher))
         return samples
 
-    def save(self, path: PathName) -> None:
-        """Writes `.onnx` (from noise and conditions to examples), `.safetensors`, or without a model of yours `.c`."""
-        command("checkpoint", "export", self.run, "--role=student", f"--output={path}")
+    def save(self, path: PathName, *, named: bool = False) -> None:
+        """Writes the student for other programs.
+
+        Args:
+            path: Its ending chooses the format. `.onnx` is a model that turns noise and conditions into samples, and
+                `.safetensors` has the weights. `.c` is a C file without dependencies, if dmd2 has trained the teacher.
+            named: Gives the ONNX model an input or output for each column or array, with its name and axes, instead
+                of flat rows of numbers. The student of your own model always has that model's axes and conditions.
+        """
+        command("checkpoint", "export", self.run, "--role=student", f"--output={path}", *["--named"] * named)
 
     def load_into(self, model: Module) -> Callable[..., Data]:
-        """Replaces the teacher's weights in `model` by the student's, and returns its sampler.
+        """Replaces the weights of your PyTorch module by the student's, and returns a function that draws samples.
 
-        That takes standard normal noise for each call, then the conditions, in the order of `distil` or by name.
-            samples = student.load_into(model)(torch.randn_like(x), labels)
+        The function takes standard normal noise for each of the student's calls, and then the conditions, as in
+        `draw(torch.randn_like(x), labels)`.
+
+        Args:
+            model: The teacher, or a new module of the same class.
         """
         from safetensors import safe_open
 
