@@ -176,9 +176,8 @@ struct VerdictTests {
         #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
         #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))
         let far = [9.0, 50, 20, 5].map { Self.verdict(auc: 1, distance: $0) }
-        #expect(
-            Self.judgement(student: far[0], teacher: Array(far[1...])).worth.hasPrefix(
-                "With 4 calls, the teacher is better"))
+        let byDistance = Self.judgement(student: far[0], teacher: Array(far[1...])).worth
+        #expect(byDistance.hasPrefix("With 4 calls, the teacher is better") && byDistance.contains("by the distance"))
     }
 
     @Test("The advice depends on the teacher, and a good student gets none")

@@ -120,15 +120,21 @@ extension Judgement {
         let rival = equal ?? comparison[comparison.count - 1]
         let calls = counted(rival.networkCalls, "call")
         let ratio = NumberText.figure(rival.secondsPerExample / own.secondsPerExample)
+        let measure =
+            own.verdict.isSaturated && rival.verdict.isSaturated
+            ? " This goes by the distance, since classifiers tell both from the data nearly always." : ""
         guard equal != nil else {
             return "The student is nearer to the data than its teacher with \(calls), and \(ratio) times as fast."
+                + measure
         }
         let isBetter = own.verdict.isWorse(than: rival.verdict)
         let fact =
             "With \(calls), the teacher is "
             + (isBetter ? "better than the student" : "as good as the student, as far as this test can tell")
-        return rival.networkCalls <= own.networkCalls
-            ? fact + ", so the distillation has gained nothing." : fact + ", and takes \(ratio) times as long."
+        let cost =
+            rival.networkCalls <= own.networkCalls
+            ? "so the distillation has gained nothing" : "and takes \(ratio) times as long"
+        return "\(fact), \(cost).\(measure)"
     }
 
     /// What would bring the student nearer to the data; nil if it is near.
