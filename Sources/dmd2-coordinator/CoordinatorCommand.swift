@@ -14,9 +14,10 @@ struct CoordinatorCommand: ParsableCommand {
 
     static func main() {
         Niceness.keep()
-        CoreBinding.switchOff()
         do {
             var command = try parseAsRoot()
+            // A monitor has the environment that the coordinator has chosen for the ranks.
+            if !(command is MonitorCommand) { CoreBinding.switchOff() }
             try command.run()
         } catch {
             CommandLineProgram(name: "dmd2-coordinator", root: Self.self).end(with: error)
