@@ -14,6 +14,6 @@ from ._programs import example
 from ._programs import main as main
 from ._student import Student
 
-__all__ = ["Error", "Student", "distil", "example", "export"]
+__all__ = ["distil", "Student", "example", "export", "Error"]
 
 Error.__module__ = Student.__module__ = __name__

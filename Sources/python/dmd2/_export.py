@@ -3,6 +3,7 @@
 import copy
 import itertools
 import json
+import logging
 import pickle
 import random
 from collections.abc import Sequence
@@ -154,6 +155,8 @@ def write(model: Module, call: Call, arguments: tuple[Data, ...], path: Path) ->
     free = torch.export.ShapesCollection()
     for given in arguments:
         free[given] = {0: torch.export.Dim.DYNAMIC}
+    # It warns of each operator of torchvision that is not installed, whether the model needs it or not.
+    logging.getLogger("torch.onnx._internal.exporter._registration").setLevel(logging.ERROR)
     options = {"dynamo": True, "optimize": False, "opset_version": 23, "verbose": False}
     try:
         try:

@@ -41,6 +41,7 @@ BAD_ENDING = re.compile(r"^(?:the student is unhealthy|stopped before the end).*
 # The command's cures, as a caller in Python follows them.
 CURES = {
     r"--(fresh|named)": r"\1=True",
+    r"more --minutes": "more minutes",
     r"set another run\.folder": "name another folder",
     r"--set ([a-z]+\.\w+)=(\d+|NUMBER)\b": r'settings={"\1": \2}',
     r"--set '([a-z]+\.\w+)=\[a, b\]'": r'settings={"\1": ["a", "b"]}',
@@ -74,7 +75,7 @@ def command(*arguments: object, shows_progress: bool | None = None) -> str:
     with shown(f"dmd2 {arguments[0]}", shows_progress is not False, 0 if shows_progress else 5) as progress:
         ending = _follow([_program(), *map(str, arguments)], progress, tells_routine=bool(shows_progress))
     if shows_progress:
-        print(ending)
+        print("\n" + _for_python(ending))
     for doubt in BAD_ENDING.findall(ending):
         warn(_for_python(doubt))
     return ending

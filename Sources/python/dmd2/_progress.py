@@ -20,7 +20,9 @@ class Progress:
             return
         if bar.desc != stage:
             bar.desc, bar.bar_format = stage, "{desc}: {bar:20} {n}/{total} [{elapsed}<{remaining}]"
-            bar.reset(total)
+            bar.total = total
+            if not bar.delay:  # it would draw the bar at once
+                bar.reset()
         bar.update(done - bar.n)
 
     def say(self, text: str) -> None:

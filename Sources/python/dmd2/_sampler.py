@@ -1,4 +1,4 @@
-"""Runs a student in its teacher's PyTorch module. OwnNetworks.md has the formulas."""
+"""Runs a student in its teacher's PyTorch module. ONNX.md has the formulas."""
 
 import json
 from collections.abc import Callable, Mapping
