@@ -13,15 +13,19 @@ Row: TypeAlias = dict[str, str]
 
 BEGIN, END = "<!-- begin of scripts/benchmark -->", "<!-- end of scripts/benchmark -->"
 ROLES = {"student": "student", "teacher": "teacher", "real": "real data"}
-HALVES = {"These sets took no part in choosing the rules:": REPORTING, "The rules were chosen on these sets:": CHOOSING}
+HALVES = {
+    "These sets took no part in choosing dmd2's settings:": REPORTING,
+    "The settings were tuned on these sets:": CHOOSING,
+}
 
 
 def summary(results: Results, command: str) -> str:
     machines = distinct(run.timing.machine for runs in results.values() for run in runs)
     paragraphs = [
-        f"`{command}` measured these AUCs on {machines}.\n"
-        "Each is that of the judge that best tells the examples from unseen real ones: 0.5 is chance, 1 is certainty.\n"
-        "The run's own report has other judges. Both are lower bounds, so believe the higher one."
+        "How well can a classifier tell samples from unseen real examples? An AUC of 0.5 is chance, and 1 is always.\n"
+        "Each figure is that of the strictest of several classifiers outside dmd2. A run's own report has others,\n"
+        "and often more examples, so believe the higher, bold figure.\n"
+        f"Measured by `{command}` on {machines}."
     ]
     for title, half in HALVES.items():
         if rows := [verdict(data, runs) for data, runs in results.items() if data in half]:
@@ -31,10 +35,10 @@ def summary(results: Results, command: str) -> str:
 
 def everything(results: Results, command: str) -> str:
     sections: dict[str, Callable[[DataSet, Sequence[Result]], list[Row]]] = {
-        "These are the AUCs of all judges:": each_judge,
+        "These are the AUCs of all classifiers:": each_judge,
         "Where an AUC is near 1, the Fréchet distance in DINOv2's features still says how far apart the examples are:":
             distances,
-        "*Novelty* is a sample's distance to the nearest training example, over that of an unseen real example.\n"
+        "*Novelty* is a sample's distance to the nearest training example, divided by that of an unseen example.\n"
         "A student that copies has much less than 1.": run_facts,
         "The data come from these sources:": credit,
     }
@@ -51,19 +55,22 @@ def aucs(runs: Sequence[Result], role: str) -> dict[str, float]:
 
 def verdict(data: DataSet, runs: Sequence[Result]) -> Row:
     student = aucs(runs, "student")
+    figures = {
+        "student": f"{max(student.values()):.2f}",
+        "student, by its own report": mean((run.report_auc for run in runs), ".2f"),
+    }
     return {
         "set": data.name,
         "kind": data.kind,
-        "student": f"{max(student.values()):.2f}",
-        "its strictest judge": max(student, key=lambda judge: student[judge]),
-        "the run's own report": mean((run.report_auc for run in runs), ".2f"),
+        "strictest classifier": max(student, key=lambda judge: student[judge]),
+        **{title: f"**{auc}**" if auc == max(figures.values()) else auc for title, auc in figures.items()},
     } | {ROLES[role]: f"{max(aucs(runs, role).values()):.2f}" for role in ("teacher", "real")}
 
 
 def each_judge(_: DataSet, runs: Sequence[Result]) -> list[Row]:
     rows = []
     for judge in aucs(runs, "student"):
-        row = {"judge": judge} | {title: f"{aucs(runs, role)[judge]:.3f}" for role, title in ROLES.items()}
+        row = {"classifier": judge} | {title: f"{aucs(runs, role)[judge]:.3f}" for role, title in ROLES.items()}
         if len(runs) > 1:
             each = [run.scores["student"].aucs[judge] for run in runs]
             row |= {"best student": f"{min(each):.3f}", "worst student": f"{max(each):.3f}"}
@@ -83,7 +90,7 @@ def run_facts(_: DataSet, runs: Sequence[Result]) -> list[Row]:
             "unseen examples": f"{runs[0].unseen_count:,}",
             "seconds": mean((run.timing.seconds for run in runs), ".0f"),
             "student's novelty": mean((run.scores["student"].novelty for run in runs), ".2f"),
-            "judge of the run's own report": distinct(run.report_judge for run in runs),
+            "classifier of the run's own report": distinct(run.report_judge for run in runs),
             "machine": distinct(run.timing.machine for run in runs),
             "commit": distinct(run.timing.commit for run in runs),
         }
