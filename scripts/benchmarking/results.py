@@ -1,7 +1,7 @@
 """The figures of one run, as its result.json has them, and the record of those in the manual."""
 
 import json
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self
 
@@ -31,9 +31,9 @@ class Result:
     report_judge: str | None
 
     @classmethod
-    def from_json(cls, stored: Any) -> Self:
+    def from_json(cls, stored: dict[str, Any]) -> Self:
         scores = {name: Scores(**figures) for name, figures in stored["scores"].items()}
-        return cls(**stored | {"scores": scores, "timing": Timing(**stored["timing"])})
+        return replace(cls(**stored), scores=scores, timing=Timing(**stored["timing"]))
 
 
 def publish(results: dict[str, list[Result]], command: str, record: Path) -> dict[str, list[Result]]:
