@@ -106,6 +106,7 @@ package struct Whitening: Sendable, Equatable, Codable {
         // Each round turns the first dimension, and then makes it the last. So the inner loop runs over neighbours in memory.
         zip(sizes, bases).reduce(example) { x, axis in
             let (size, basis, rest) = (axis.0, axis.1, example.count / axis.0)
+            if rest < 8, size >= 8, !basis.isEmpty { return turnedSeries(x, size, basis, back: back) }
             var (result, row) = (x, [Float](repeating: 0, count: rest))
             x.withUnsafeBufferPointer { x in
                 row.withUnsafeMutableBufferPointer { row in
@@ -121,6 +122,27 @@ package struct Whitening: Sendable, Equatable, Codable {
             }
             return result
         }
+    }
+
+    /// A round of `turned` for a long dimension with few numbers beside it. Each sum has the same order, and so the same bits, but
+    /// eight of them go side by side.
+    private static func turnedSeries(_ x: [Float], _ size: Int, _ basis: [Float], back: Bool) -> [Float] {
+        let (rest, inputStride, outputStride) = (x.count / size, back ? size : 1, back ? 1 : size)
+        var result = x
+        basis.withUnsafeBufferPointer { basis in
+            for first in stride(from: 0, to: size, by: 8).lazy.map({ min($0, size - 8) }) {
+                for place in 0..<rest {
+                    var (sums, factors) = (SIMD8<Float>.zero, SIMD8<Float>.zero)
+                    for input in 0..<size {
+                        let start = input &* inputStride &+ first &* outputStride
+                        for lane in 0..<8 { factors[lane] = basis[start &+ lane &* outputStride] }
+                        sums += factors * x[input &* rest &+ place]
+                    }
+                    for lane in 0..<8 { result[place * size + first + lane] = sums[lane] }
+                }
+            }
+        }
+        return result
     }
 
     /// The places in a matrix of the elements of its transpose.
