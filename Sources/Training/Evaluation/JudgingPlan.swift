@@ -21,7 +21,10 @@ package struct JudgingPlan: Sendable, Equatable {
         let grid = shape.flatMap { GridLayout($0) }
         let pixels = grid?.sizes.count == 2 ? grid?.pictureSides.reduce(1, *) ?? 0 : 0
         evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)
-        trialSeconds = grid.map { 1.2e-3 + 8e-7 * Double($0.windowShape.reduce(1, *)) } ?? 3e-4 + 3e-6 * Double(width)
+        // The network on raw numbers trains longer on series, and its strides shrink them less.
+        let numberSeconds = grid?.sizes.count == 1 ? 4.5e-6 : 8e-7
+        trialSeconds =
+            grid.map { 1.2e-3 + numberSeconds * Double($0.windowShape.reduce(1, *)) } ?? 3e-4 + 3e-6 * Double(width)
         // There is evidence of five sets. The judges of rows and of statistics make a dozen changed copies of two.
         let read = (grid?.windowShape.reduce(1, *) ?? 0) + (pixels > 0 ? 2 * ResNet18.featureCount : 0)
         placeBytes = 2500 + 20 * read + 100 * (grid.map { 120 * $0.channels.count } ?? min(width, 2500))
