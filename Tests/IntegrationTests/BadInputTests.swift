@@ -308,7 +308,7 @@ extension ProgramTests {
                     "dmd2: unknown command smaple; did you mean sample? (see dmd2 --help)"
                 ),
                 (["bench", "stpe"], "dmd2: unknown command stpe; did you mean step? (see dmd2 bench --help)"),
-                (["fly", "x.yaml"], "dmd2: unknown command fly; the commands are run, config, "),
+                (["fly", "x.yaml"], "dmd2: unknown command fly; the commands are run, example, "),
             ])
         func unknownCommand(arguments: [String], line: String) async throws {
             let sandbox = try Sandbox()
