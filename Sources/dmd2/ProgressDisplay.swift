@@ -54,7 +54,7 @@ actor ProgressDisplay {
             return
         }
         if status.stage != lastStage || status.step != lastStep { (stepBegan, lastStep) = (.now, status.step) }
-        // A step can take minutes, and the whole evaluation is one.
+        // A step can take minutes, and the classifiers of the verdict count none.
         let seconds = (ContinuousClock.now - stepBegan) / .seconds(1)
         let wait = seconds < 5 ? "" : ", \(shortDuration(seconds: seconds)) in this step"
         if isTerminal {
