@@ -66,7 +66,7 @@ struct TextGuessTests {
     func units() throws {
         for (before, after, isNoted) in [
             ("", "%", true), ("$", ".50", true), ("", " kg", true), ("site ", "", false), ("2024-03-", "", false),
-            ("3/", "/2024", false), ("", ":30", false),
+            ("3/", "/2024", false), ("", ":30", false), ("", " m2", true), ("", " sq. ft.", true),
         ] {
             let table = try Table("x,y", [x, (1...20).map { "\(before)\($0)\(after)" }])
             #expect(table.doubts.contains("save them without the unit") == isNoted)

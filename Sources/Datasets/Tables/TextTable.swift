@@ -172,8 +172,8 @@ final class TextTable: Sendable {
     private static func quantity(among words: [String]) -> String? {
         let units = Set(words.filter { !$0.isEmpty }.map { $0.filter { !$0.isNumber && !".,-".contains($0) } })
         guard words.count > 10, units.count == 1, let unit = units.first, !unit.isEmpty else { return nil }
-        // The signs of dates and times stand between their numbers.
-        return words.last { $0.first?.isLetter == false && ($0.hasPrefix(unit) || $0.hasSuffix(unit)) }
+        // Dates and times have several numbers. A digit after a letter is a power, as in m2.
+        return words.last { $0.wholeMatch(of: /[^\p{L}\d]*[\d.,]+(\D|\p{L}-?\d)*/) != nil }
     }
 
     /// `rows` has read the whole table.
