@@ -380,7 +380,7 @@ package struct Recipe {
             run.data.calorimeter.isEmpty ? "\(kind) of \(size)" : "showers in the calorimeter \(run.data.calorimeter)"
         return [
             "found \(NumberText.count(count)) \(found)",
-            "chose \(run.teacher.isGiven ? "the teacher's" : "a") \(run.network.backbone.rawValue) network of \(NumberText.count(weightCount)) weights, "
+            "chose \(run.teacher.isGiven ? "the teacher's" : "a") network of \(NumberText.count(weightCount)) weights (\(run.network.backbone.rawValue)), "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
             lengths.joined(separator: ", "),
         ]

@@ -459,7 +459,7 @@ extension RunConfiguration {
             before: false),
         ConfigurationKey(
             "distil.keepsBest", \.distil.keepsBest, .any,
-            "true = test the student's moving average on held-out data ten times during training, and also keep "
+            "true = compare the student's moving average with the data ten times during training, and also keep "
                 + "the latest version that is not clearly worse than the best",
             before: false),
         ConfigurationKey(

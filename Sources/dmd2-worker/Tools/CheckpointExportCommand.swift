@@ -53,7 +53,10 @@ struct CheckpointExportCommand: ParsableCommand {
             valueName: "millimetres"))
     var layerDepth: Double?
 
-    @Flag(help: "Give the ONNX model an input or output for each column or array of the data, with its name and axes.")
+    @Flag(
+        help:
+            "Give the ONNX model an input or output for each column or array of the data, with its name and axes. The student of an ONNX teacher always has its teacher's."
+    )
     var named = false
 
     @Flag(help: "Write 16-bit numbers, which halves the size of the file.")

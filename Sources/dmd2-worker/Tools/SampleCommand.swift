@@ -88,8 +88,9 @@ struct SampleCommand: ParsableCommand {
 
     @Option(
         help: """
-            The file to write: one picture (.png), a page for each picture (.tif), images of classes as tensors (.safetensors), or arrays and tables \
-            (.h5, .csv, .tsv, .csv.gz, .npy, .npz). The last two also take a run's pictures. A folder, such as pictures/, gets a file for each picture. Default: a new file here, named after the prompt or the run.
+            The file to write. For tables and arrays: .csv, .tsv, .txt, .csv.gz, .h5, .nc, .npy or .npz. For pictures: .png for one \
+            sheet, .tif for a page each, a folder such as pictures/ for a file each, or .npy, .npz or .safetensors for their \
+            numbers. Default: a new file here, named after the prompt or the run.
             """)
     var output: String?
 
