@@ -16,8 +16,6 @@ struct CoordinatorCommand: ParsableCommand {
         Niceness.keep()
         do {
             var command = try parseAsRoot()
-            // A monitor has the environment that the coordinator has chosen for the ranks.
-            if !(command is MonitorCommand) { CoreBinding.switchOff() }
             try command.run()
         } catch {
             CommandLineProgram(name: "dmd2-coordinator", root: Self.self).end(with: error)
@@ -37,6 +35,7 @@ struct SuperviseCommand: ParsableCommand {
     var goOn = false
 
     func run() throws {
+        CoreBinding.switchOff()
         StandardStream.outliveReaders()
         if let problem = Failpoint.environmentProblem { throw CommandFailure(.usage, problem) }
         // mpirun starts its daemons with srun. The step of a launch that has lost a node keeps its cores, so the next must share them.
