@@ -89,7 +89,7 @@ extension Judgement {
             note:
                 "The classifiers had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
                 + "they were not trained on. The column \"other data\" compares real \(noun.plural) with each other: no generator can do "
-                + "better. A lower AUC and distance are better, and a higher coverage.")
+                + "better, except by chance. A lower AUC and distance are better, and a higher coverage.")
     }
 
     ///               network calls   ms a sample     AUC   distance   coverage
@@ -149,8 +149,8 @@ extension Judgement {
         }
         if run.teacherIsGiven {
             return
-                "The teacher is no nearer to the data. If your own sampler gets better samples from it, compare teacher.sampler and "
-                + "evaluate.teacherHeunSteps with yours, and check that these are the data that it has learnt."
+                "The teacher is no nearer to the data, so a better teacher would help most. If it does better in your own code, set "
+                + "teacher.sampler and evaluate.teacherHeunSteps to match that, and check that it was trained on these data."
         }
         // A finding names a class as `kind = muon`.
         if run.hasCategories, teacher.differences.contains(where: { $0.contains(" = ") }) {
