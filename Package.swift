@@ -114,30 +114,53 @@ let package = Package(
         module("ONNX", ["DMDTensors", "DMDKernels", "DMDFiles"]),
         // Level 4
         module(
-            "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDDevices", "DMDFiles"], hotSettings,
+            "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
-        // Level 5: what other packages use
-        module("Library", ["DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
+        // Level 5
+        module("Published", ["DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion"], hotSettings),
+        module(
+            "Transforms",
+            ["DMDONNX", "DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion", "DMDDevices"], hotSettings),
+        // Level 6: what other packages use, and the run
+        module(
+            "Library",
+            ["DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
         .target(
-            name: "DMDCInterface", dependencies: ["DMDLibrary", "DMDModels"], path: "Sources/CInterface",
+            name: "DMDCInterface", dependencies: ["DMDLibrary", "DMDTransforms"],
+            path: "Sources/CInterface",
             exclude: ["include"],
             swiftSettings: settings),
-        // Level 6
         module(
             "Training",
             [
-                "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDDatasets", "DMDONNX",
-                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", yams, logging,
+                "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors",
+                "DMDKernels", "DMDDevices", "DMDDatasets", "DMDONNX", "DMDRuns", "DMDFiles", "DMDCommunication",
+                "DMDCoordination", yams, logging,
             ]),
         // Level 7
         module(
-            "Recipe",
+            "Applications",
             [
-                "DMDTraining", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+                "DMDONNX", "DMDPublished", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
+                "DMDLibrary", "DMDKernels", "DMDFiles", "DMDEvaluation", "DMDDiffusion", "DMDDatasets",
+                "DMDCoordination", logging,
             ]),
         // Level 8
+        module(
+            "Forecasts",
+            [
+                "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels", "DMDEvaluation",
+                "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
+            ]),
+        // Level 9
+        module(
+            "Recipe",
+            [
+                "DMDForecasts", "DMDTraining", "DMDTransforms", "DMDApplications", "DMDPublished", "DMDModels",
+                "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
+                "DMDCommunication", "DMDCoordination",
+            ]),
+        // Level 10
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
         program(
             "dmd2-coordinator",
@@ -145,20 +168,21 @@ let package = Package(
         program(
             "dmd2-worker",
             [
-                "DMDRecipe", "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors",
-                "DMDKernels",
+                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms",
+                "DMDApplications", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
                 "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
                 argumentParser, logging, subprocess, systemPackage,
             ], settings),
         // Tests, in the order of the modules, and what several of them need
         .target(
-            name: "DMDTestSupport", dependencies: ["DMDModels", "DMDDatasets", "DMDFiles"], path: "Tests/TestSupport",
+            name: "DMDTestSupport", dependencies: ["DMDTransforms", "DMDModels", "DMDDatasets", "DMDFiles"],
+            path: "Tests/TestSupport",
             swiftSettings: settings),
         .target(
             name: "DMDTrainingTestSupport",
             dependencies: [
-                "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDKernels", "DMDRuns",
-                "DMDTensors", "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
+                "DMDTraining", "DMDLibrary", "DMDApplications", "DMDModels", "DMDDiffusion", "DMDEvaluation",
+                "DMDKernels", "DMDRuns", "DMDTensors", "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
             ], path: "Tests/TrainingTestSupport", swiftSettings: settings),
         tests("Kernels", ["DMDKernels", "DMDDevices"]),
         tests("Devices", ["DMDDevices", "DMDTestSupport"]),
@@ -179,42 +203,45 @@ let package = Package(
         tests(
             "Models",
             [
-                "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDDatasets", "DMDFiles",
-                "DMDEvaluation", "DMDTestSupport",
+                "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
+                "DMDDatasets", "DMDFiles", "DMDEvaluation", "DMDTestSupport",
             ],
             resources: [.copy("Fixtures")]),
-        tests("Library", ["DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles", "DMDTestSupport"]),
+        tests(
+            "Library",
+            ["DMDLibrary", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles", "DMDTestSupport"]),
         tests(
             "Training",
             [
-                "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
-                "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
-                "DMDTrainingTestSupport", logging,
+                "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms", "DMDApplications", "DMDModels",
+                "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
+                "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport", logging,
             ]),
         tests(
             "Recipe",
             [
-                "DMDRecipe", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDModels", "DMDDiffusion",
+                "DMDTensors", "DMDKernels", "DMDDevices", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
                 "DMDTestSupport", "DMDTrainingTestSupport",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(
             "dmd2-worker",
             [
-                "dmd2-worker", "DMDRecipe", "DMDTraining", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels",
-                "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTrainingTestSupport",
-                logging,
+                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDModels", "DMDDiffusion",
+                "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+                "DMDTrainingTestSupport", logging,
             ]),
         tests(
             "Extension",
             [
-                "dmd2-worker", "DMDRecipe", "DMDTraining", "DMDLibrary", "DMDModels", "DMDDiffusion", "DMDTensors",
-                "DMDKernels",
-                "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
+                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDApplications",
+                "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
+                "DMDCommunication", "DMDTrainingTestSupport", logging,
             ]),
         tests(
-            "Integration", ["DMDModels", "DMDCoordination", "DMDRuns", "DMDFiles", "DMDDevices", "DMDTestSupport"],
+            "Integration",
+            ["DMDModels", "DMDTransforms", "DMDCoordination", "DMDRuns", "DMDFiles", "DMDDevices", "DMDTestSupport"],
             resources: [.copy("StoredRuns")]),
     ]
 )

@@ -1,5 +1,5 @@
 import DMDLibrary
-import DMDModels
+import DMDTransforms
 
 // The functions of include/dmd2.h. The header describes their arguments.
 

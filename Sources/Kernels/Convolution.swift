@@ -1,71 +1,6 @@
 import CDMDOneDNN
-import CDMDVector
 import DMDDevices
 import Synchronization
-
-/// The sizes of a two-dimensional convolution over square kernels. Images are NHWC, weights OIHW.
-package struct ConvolutionShape: Hashable, Sendable, Codable {
-    /// Samples, input height and width, input and output channels.
-    package let samples: Int, height: Int, width: Int, inputChannels: Int, outputChannels: Int
-    /// Kernel size, distance between outputs, rows and columns of zeros before the image and behind it.
-    package let kernel: Int, stride: Int, padding: Int, endPadding: Int
-    /// False if only the rows are padded, and the image has all columns that the kernel reads.
-    package let padsColumns: Bool
-    /// True if the image has its other end beyond its first and last column, and not zeros. See ``wrapped``.
-    package var wrapsColumns: Bool { wraps == true }
-    /// Nil is left out of the JSON.
-    private var wraps: Bool?
-
-    /// By default, `endPadding` is the same as `padding`.
-    package init(
-        samples: Int, height: Int, width: Int, inputChannels: Int, outputChannels: Int, kernel: Int, stride: Int,
-        padding: Int, endPadding: Int? = nil, padsColumns: Bool = true
-    ) {
-        (self.samples, self.height, self.width) = (samples, height, width)
-        (self.inputChannels, self.outputChannels) = (inputChannels, outputChannels)
-        (self.kernel, self.stride, self.padding, self.endPadding) = (kernel, stride, padding, endPadding ?? padding)
-        self.padsColumns = padsColumns
-    }
-
-    /// The same with ``wrapsColumns``; nil unless Winograd's algorithm suits it, which alone can do that.
-    package var wrapped: Self? {
-        var shape = self
-        shape.wraps = true
-        return ConvolutionMethod(usualFor: self, .float32) == .winograd ? shape : nil
-    }
-
-    package var outputHeight: Int { (height + padding + endPadding - kernel) / stride + 1 }
-    package var outputWidth: Int { (width + (padsColumns ? padding + endPadding : 0) - kernel) / stride + 1 }
-}
-
-/// The ways to compute a convolution. They round differently.
-package enum ConvolutionMethod: String, CaseIterable, Codable, Sendable {
-    /// oneDNN's.
-    case direct
-    /// ``WinogradConvolution``, for all three passes.
-    case winograd
-    /// ``LeanWinogradConvolution``. With few tiles, oneDNN computes the gradient of the weights.
-    case leanWinograd
-
-    /// The method that is usually fastest.
-    ///
-    /// Winograd's transformed weights are four times as large as the weights, and each block of 4 x 4 tiles reads them all. If
-    /// they are in a near cache, this costs little, and few tiles are enough to save time. From further away it costs
-    /// more than it saves, unless there are many tiles. Wide layers then transform them on the way, if oneDNN has only float32
-    /// to compete with.
-    package init(usualFor shape: ConvolutionShape, _ type: ElementType) {
-        self = .direct
-        guard let winograd = WinogradConvolution(shape), winograd.tileCount >= 16 else { return }
-        // With AVX-512, these are the floats that fit into a core's second-level cache of 1 MiB. Products with narrower
-        // vectors are slower, so for them the shared cache is fast enough.
-        let nearCount = shim_vectors_in_registers() > 16 ? 1 << 18 : WinogradConvolution.sharedWeightsFloats
-        if winograd.hasManyTiles || winograd.transformedWeightsCount <= nearCount {
-            self = .winograd
-        } else if type == .float32, min(shape.inputChannels, shape.outputChannels) >= 640 {
-            self = .leanWinograd
-        }
-    }
-}
 
 /// A convolution of one shape and one type of image. It uses our own code (Winograd's algorithm,
 /// ``PointwiseGradient``) if that applies, and otherwise oneDNN. Each has its own layout of the weights. Packing into it
@@ -279,55 +214,6 @@ package final class Convolution {
         func filled(_ channels: Int) -> Int { channels < 16 ? channels : (channels + 15) / 16 * 16 }
         let shape = key.shape
         return filled(shape.inputChannels) * filled(shape.outputChannels) * shape.kernel * shape.kernel * type.byteCount
-    }
-}
-
-package struct PackedLayout: Hashable, Sendable {
-    /// The pass that weights are for: the forward pass, or the gradient of the image.
-    package enum Direction: Hashable, Sendable { case forward, backward }
-
-    private enum Kind: Hashable {
-        case transformed(Direction)
-        /// A layout of oneDNN with an estimated size, while calls are only traced.
-        case estimated(Direction)
-        /// A layout of oneDNN. Equal layouts have equal numbers.
-        case numbered(Int)
-    }
-    private let kind: Kind
-    private var isTransposed = false
-    /// The same layout filled with the transposed weights. For a square matrix, only this tells them apart.
-    fileprivate var transposed: PackedLayout {
-        var layout = self
-        layout.isTransposed = true
-        return layout
-    }
-    /// The size, padding included.
-    package let byteCount: Int
-
-    /// The weights for Winograd's algorithm, which have `floats` floats. Its two methods differ in this number.
-    init(transformed floats: Int, _ direction: Direction) {
-        (kind, byteCount) = (.transformed(direction), 4 * floats)
-    }
-
-    init(estimatedBytes byteCount: Int, _ direction: Direction) {
-        (kind, self.byteCount) = (.estimated(direction), byteCount)
-    }
-
-    private struct Table: ~Copyable {
-        var layouts: [dnnl_memory_desc_t] = []
-    }
-    private static let table = Mutex(Table())
-
-    init(_ layout: dnnl_memory_desc_t) {
-        var layout = layout
-        byteCount = dnnl_memory_desc_get_size(&layout)
-        kind = Self.table.withLock { table in
-            for index in table.layouts.indices where dnnl_memory_desc_equal(&table.layouts[index], &layout) != 0 {
-                return .numbered(index)
-            }
-            table.layouts.append(layout)
-            return .numbered(table.layouts.count - 1)
-        }
     }
 }
 

@@ -1,7 +1,8 @@
 package import DMDDiffusion
 package import DMDFiles
-package import DMDModels
+import DMDModels
 import DMDTensors
+import DMDTransforms
 
 // What a student of arrays takes from its caller, and gives back.
 extension ArrayTransform {

@@ -1,7 +1,9 @@
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDPublished
 import DMDTensors
+import DMDTransforms
 
 /// The autoencoder that turns a network's images into pictures.
 struct PictureDecoder {

@@ -1,7 +1,9 @@
 import DMDDiffusion
 import DMDFiles
-package import DMDModels
+import DMDModels
+import DMDPublished
 package import DMDTensors
+package import DMDTransforms
 
 /// A distilled network: it makes an image in one call, or in a few.
 public struct Student: Sendable {

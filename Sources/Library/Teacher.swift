@@ -1,6 +1,8 @@
 import DMDDiffusion
-package import DMDModels
+import DMDModels
+import DMDPublished
 package import DMDTensors
+package import DMDTransforms
 
 /// A diffusion network: it removes noise, and makes an image in many calls. A student learns from it.
 public struct Teacher: Sendable {

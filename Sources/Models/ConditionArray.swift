@@ -2,11 +2,11 @@ package import DMDFiles
 
 /// One of the arrays among the numbers of a `Condition`: a number, a vector, a class, a map, tokens or a mask.
 package struct ConditionArray: Sendable, Equatable, Codable {
-    let sizes: [Int]
+    package let sizes: [Int]
     /// The rows of the table that its numbers choose from; nil if they are no indices.
-    var classCount: Int?
+    package var classCount: Int?
 
-    var width: Int { sizes.reduce(1, *) }
+    package var width: Int { sizes.reduce(1, *) }
 }
 
 extension ConditionArray {

@@ -73,12 +73,12 @@ package struct ConditionMap: Sendable {
 }
 
 /// Which half of an embedding comes first.
-enum WaveOrder {
+package enum WaveOrder {
     case cosineFirst, sineFirst
 }
 
 /// Cosines and sines of each number times the frequencies 10000^(-i / (C/2 - shift)), `[N, C]` (Vaswani et al. 2017).
-func positionalWaves(
+package func positionalWaves(
     _ numbers: [Float], channels: Int, shift: Int = 0, order: WaveOrder = .cosineFirst
 ) -> Tensor {
     let half = channels / 2
@@ -108,7 +108,7 @@ func slowWaves(_ conditioning: [Float], channels: Int) -> Tensor {
 
 /// Cosines and sines of an angle for each sample and wave, `[samples, 2 waves]`. If a sample has the noise level of the
 /// one before, as in a student's calls, its row is copied.
-func noiseWaves(
+package func noiseWaves(
     of conditioning: [Float], waves: Int, order: WaveOrder, angle: (_ conditioning: Float, _ wave: Int) -> Double
 ) -> Tensor {
     let samples = conditioning.count

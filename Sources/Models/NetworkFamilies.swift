@@ -20,13 +20,13 @@ extension NetworkConfiguration.NetworkType {
     package static let rings = Self(family: RingFamily())
 
     /// The U-Net of a Stable Diffusion folder. It can be built once the folder is read.
-    package static let stableDiffusion = Self(family: StableDiffusionFamily())
+    package static let stableDiffusion = Self(family: PublishedFamily(name: "stableDiffusion"))
 
     /// diffusers' `UNet2DModel`. It can be built once its folder is read.
     package static let unet2D = Self(family: UNet2DFamily())
 
     /// The transformer of a published model, such as Stable Diffusion 3. It can be built once the folder is read.
-    package static let transformer2D = Self(family: LatentTransformerFamily())
+    package static let transformer2D = Self(family: PublishedFamily(name: "transformer2d"))
 
     /// The user's own network. It can be built once its ONNX file is read.
     package static let onnx = Self(family: ONNXFamily())

@@ -35,6 +35,22 @@ extension NetworkFamily {
     package var readsArrays: Bool { false }
     package var readsPatches: Bool { false }
     package var hasBFloat16: Bool { true }
+
+    var missingFolder: NetworkFault {
+        NetworkFault("network.type", "\(name) needs the folder of a model; name it in teacher.weights")
+    }
+}
+
+/// Keeps the name of a published denoiser until its folder is read, which replaces it with the real family.
+struct PublishedFamily: NetworkFamily {
+    let name: String
+    let isReadFromFolder = true
+    let readsEncodedTexts = true
+
+    func faults(in configuration: NetworkConfiguration) -> [NetworkFault] { [missingFolder] }
+    func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone {
+        preconditionFailure("PublishedFamily: no folder of \(name) was read")
+    }
 }
 
 /// A value that a kind of network cannot have.
@@ -51,5 +67,7 @@ extension NetworkConfiguration {
     /// The kind of network that a configuration chooses: one of the registered families.
     package struct NetworkType: Sendable {
         package let family: any NetworkFamily
+
+        package init(family: any NetworkFamily) { self.family = family }
     }
 }

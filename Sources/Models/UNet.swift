@@ -1,10 +1,10 @@
-import DMDDiffusion
-import DMDTensors
+package import DMDDiffusion
+package import DMDTensors
 
 /// A network with an encoder that halves the resolution from level to level, and a decoder that reads all its outputs.
 ///
 /// Its features are the encoder's last output at each level, finest first.
-protocol UNet: Backbone {
+package protocol UNet: Backbone {
     /// The outputs of the encoder's first levels, finest first. Each is `[N, h, w, channels]` in the weights' precision.
     func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable]
 
@@ -30,7 +30,7 @@ extension UNet {
     }
 
     /// The features of an encoder with these channels at its levels, finest first. `resolution` is that of the images.
-    static func features(resolution: Int, channels: [Int]) -> [Feature] {
+    package static func features(resolution: Int, channels: [Int]) -> [Feature] {
         channels.enumerated().map { Feature(channels: $1, resolution: resolution >> $0) }
     }
 }

@@ -1,8 +1,10 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDForecasts
 import DMDKernels
 import DMDModels
 import DMDRuns

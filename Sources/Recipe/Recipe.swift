@@ -1,19 +1,26 @@
+import DMDApplications
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDModels
+import DMDPublished
 package import DMDRuns
 import DMDTensors
 package import DMDTraining
+import DMDTransforms
 import Foundation
 
-/// A whole configuration for some data and minutes. This is where the ``Rules`` meet files and clocks.
+/// A whole configuration for some data and minutes. This is where ``Sizes`` and ``Choices`` meet files and clocks.
 package struct Recipe {
     package private(set) var run: RunConfiguration
     /// What was found and chosen: a line each.
     package private(set) var notes: [String] = []
     package private(set) var pace = Pace()
+    package private(set) var fingerprint: Fingerprint?
+    /// Why keys have their values, by their names.
+    private var reasons: [String: String] = [:]
 
     /// What the user has set. It wins over every rule.
     private let given: RunConfiguration, givenKeys: Set<String>
@@ -71,6 +78,7 @@ package struct Recipe {
         given = try Self.draft(source: source, overrides: overrides, cores: cores)
         (run, givenKeys) = (given, Self.keys(of: overrides))
         budget = Budget(seconds: 60 * minutes, cores: given.launch.threadsOfAllRanks, calls: calls)
+        for key in givenKeys { reasons[key] = "your choice" }
         if given.launch.findsHosts(), !givenKeys.contains("launch.ranks") {
             throw CommandFailure(
                 .usage, "on several machines, --minutes needs their cores; add --set launch.ranks=NUMBER")
@@ -78,8 +86,8 @@ package struct Recipe {
 
         let (shape, count) = try surveyData()
         if try !takeTeachersNetwork() {
-            apply { [budget, givenType] in
-                $0.network = Rules.network($0.network, type: givenType, shape, count: count, budget)
+            set("the largest network for this time and so many examples") { [budget, givenType] in
+                $0.network = Sizes.network($0.network, type: givenType, shape, count: count, budget, Regime(of: $0))
             }
         }
         try refuse(run.network.faults.map { ($0.key, $0.problem) })
@@ -88,7 +96,7 @@ package struct Recipe {
         try reload()
 
         let examples = try run.kind.open()
-        let dataBytes = run.dataBytes(of: examples)
+        let dataBytes = run.kind.dataBytes(of: examples)
         // The sample takes as much memory as the preparation.
         if let limit = run.launch.memoryBytes, dataBytes.preparing > limit {
             throw CommandFailure(
@@ -101,25 +109,18 @@ package struct Recipe {
         guard !sample.examples.isEmpty else {
             throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
         }
-        let (spectrum, weightCount) = (Spectrum(of: sample.examples), Denoiser(run.network).layout.parameterCount)
-        apply { run in
-            if run.teacher.isONNX ? run.network.prediction != .edm : run.kind.valuesAreBounded && !run.teacher.isGiven {
-                run.network.sigmaData = Rules.rounded(max(0.01, spectrum.deviation))
-            }
-            Rules.setStudentRange(&run, examples: sample.examples)
-            run.precision = Rules.precision(of: run.network, weightCount: weightCount)
+        let weightCount = Denoiser(run.network).layout.parameterCount
+        var found = Fingerprint(of: sample.examples, run, weightCount: weightCount)
+        found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
+        fingerprint = found
+        var choices = Choices(for: run, found, calls: calls, givenKeys: givenKeys)
+        follow(choices)
+        if choices.hasBaseline, let rest = found.guess?.rest {
+            let percent = NumberText.figure(100 * rest.deviation / found.spectrum.deviation)
+            notes.append(
+                "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
+            )
         }
-        let drawn = try chooseBaseline(examples, count: sample.examples.count, whole: spectrum)
-        apply { Rules.setNoiseLevels(&$0, drawn, calls: calls) }
-        apply { Rules.setRates(&$0, weightCount: weightCount) }
-        if run.teacher.isONNX { apply(Rules.setImitationOfONNXTeacher) }
-        apply { [sizes = run.network.exampleShape.sizes] run in
-            Rules.setStartWaves(&run, weightCount: weightCount) {
-                Wave.strongest($0, in: sample.examples, sizes: sizes)
-            }
-        }
-        apply { Rules.setTrainingFromWaves(&$0, calls: calls) }
-        if run.network.backbone == .rings { apply(Rules.setShowerLosses) }
         try refuse(
             RunConfiguration.relations.compactMap { relation in relation.problem(run).map { (relation.key, $0) } })
         let mostJudged = try fitIntoMemory(shape, dataBytes, cores: cores)
@@ -128,11 +129,13 @@ package struct Recipe {
         let surveySeconds = monotonicSeconds() - start
         pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.fixed += monotonicSeconds() - start + surveySeconds
-        apply { [pace, budget, givenKeys] in
-            Rules.setLengths(
+        set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
+            Sizes.setLengths(
                 &$0, pace, exampleCount: count, mostInMemory: mostJudged, budget, isGiven: givenKeys.contains)
         }
-        if run.network.backbone == .rings { apply(Rules.lowerRatesOfLongShowerRun) }
+        // The timing needs the choices, and learning rates may follow from the length that it gives.
+        choices.draft.distil.studentUpdates = run.distil.studentUpdates
+        follow(choices)
         notes += summary(shape, count: count, weightCount: weightCount)
     }
 
@@ -141,12 +144,19 @@ package struct Recipe {
         let stated = run.teacher.isONNX ? ["network.prediction", "network.noiseSchedule"] : []
         let keys = run.specialKeys(beside: Set(["run.name", "run.defaults", "data.source", "distil.recipe"] + stated))
             .filter { !(run.kind is ArrayKind && Self.keysFromArrays.contains($0.name)) }
-        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys)
+        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys, comments: reasons)
     }
 
-    private mutating func apply(_ rule: (inout RunConfiguration) -> Void) {
-        rule(&run)
+    /// Changes some keys, but none that the user has set.
+    private mutating func set(_ reason: String, _ change: (inout RunConfiguration) -> Void) {
+        let before = run
+        change(&run)
         run.take(givenKeys.contains, from: given)
+        for key in RunConfiguration.schema where key.write(run) != key.write(before) { reasons[key.name] = reason }
+    }
+
+    private mutating func follow(_ choices: Choices) {
+        for rule in choices.regime.rules { set(rule.reason) { rule.set(&$0, choices) } }
     }
 
     /// Checks the configuration as a run does, and takes what its files say.
@@ -170,13 +180,13 @@ package struct Recipe {
         let launches =
             givenKeys.contains("launch.ranks")
             ? [(ranks: given.launch.ranks, threads: threads)]
-            : Rules.launches(cores: budget.cores, threads: givenKeys.contains("launch.threadsPerRank") ? threads : nil)
+            : Sizes.launches(cores: budget.cores, threads: givenKeys.contains("launch.threadsPerRank") ? threads : nil)
         for launch in launches {
-            apply { [budget, givenKeys] run in
+            set("fitted to the cores, the memory and the minutes") { [budget, givenKeys] run in
                 (run.launch.ranks, run.launch.threadsPerRank) = launch
-                Rules.setBatches(&run, shape, budget, isGiven: givenKeys.contains)
+                Sizes.setBatches(&run, shape, budget, isGiven: givenKeys.contains)
             }
-            if Rules.keepsRanksBusy(run), fit(run) { return }
+            if Sizes.keepsRanksBusy(run), fit(run) { return }
         }
     }
 
@@ -194,7 +204,7 @@ package struct Recipe {
             return limit / 10 * 9 / together - run.rankBytes(ranksPerNode: together, dataBytes: dataBytes)
         }
         let (most, usual) = (run.launch.ranks, run.evaluate.images)
-        apply { $0.evaluate.images = Rules.fewestJudged }
+        set("the fewest for a useful verdict") { $0.evaluate.images = Sizes.fewestJudged }
         defer { run.evaluate.images = usual }
         if !hasHosts, spareBytes(run) < 0 {
             chooseLaunch(shape) { spareBytes($0) >= 0 }
@@ -206,7 +216,7 @@ package struct Recipe {
                 "the memory is too small for \(most) ranks, so the run has \(run.launch.ranks) with \(counted(run.launch.threadsPerRank, "thread")) each"
             )
         }
-        return Rules.steps(in: Double(spareBytes(run))) {
+        return Sizes.steps(in: Double(spareBytes(run))) {
             Double(dataBytes.judging?.bytes(images: $0, ranks: run.launch.ranks) ?? 0)
         }
     }
@@ -264,7 +274,7 @@ package struct Recipe {
         let shape = isRow ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
         let examples = try run.kind.open()
         if let symmetry = try ArrayKind(run).symmetry(of: examples) {
-            apply { $0.network.knowsAngles = !symmetry.turns }
+            set("the showers prefer some angles") { $0.network.knowsAngles = !symmetry.turns }
             notes.append(
                 (symmetry.turns
                     ? "the showers are symmetric under rotation about the axis"
@@ -276,7 +286,9 @@ package struct Recipe {
             let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
             let values = try examples.examples(some).pixels
             let shareOfZeros = Double(values.count { $0 == 0 }) / Double(values.count)
-            apply { $0.data.whitening = Rules.whitening(of: shape, shareOfZeros: shareOfZeros) }
+            set("full for tables; less for series and maps, and where many values are 0") {
+                $0.data.whitening = Sizes.whitening(of: shape, shareOfZeros: shareOfZeros)
+            }
         }
         return (shape, examples.count)
     }
@@ -286,7 +298,7 @@ package struct Recipe {
         if let cells = ArrayFile.cellCountOfShowers(at: path), [[], ["showers"]].contains(run.data.values.names) {
             let known = Calorimeter.builtIn.first { $0.value.cellCount == cells }?.key
             if let detector = run.data.calorimeter.isEmpty ? known : run.data.calorimeter {
-                apply {
+                set("the file holds showers") {
                     ($0.data.values.names, $0.data.conditions, $0.data.calorimeter) = (
                         ["showers"], ["incident_energies"], detector
                     )
@@ -297,7 +309,9 @@ package struct Recipe {
                 )
             }
         }
-        if !run.data.calorimeter.isEmpty { apply { $0.data.transform = .quantiles } }
+        if !run.data.calorimeter.isEmpty {
+            set("showers are learnt by their quantiles") { $0.data.transform = .quantiles }
+        }
     }
 
     private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {
@@ -308,8 +322,8 @@ package struct Recipe {
             throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
         }
         let side = pictures.map(\.side).sorted()[pictures.count / 2]
-        apply { [budget] run in
-            run.network.resolution = Rules.pictureSide(ofPicturesWith: side, budget)
+        set("as the pictures are, at a size that the time allows") { [budget] run in
+            run.network.resolution = Sizes.pictureSide(ofPicturesWith: side, budget)
             run.network.imageChannels = pictures.map(\.channels).max() ?? 3
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
@@ -320,23 +334,6 @@ package struct Recipe {
                     + "or cores, or --set data.resolution, give larger ones")
         }
         return (run.network.exampleShape, survey.pictures.count)
-    }
-
-    /// Returns the spectrum of what is left for the student to draw.
-    private mutating func chooseBaseline(_ examples: any ExampleSource, count: Int, whole: Spectrum) throws -> Spectrum
-    {
-        let (isGiven, own) = (givenKeys.contains("network.baseline"), run.network.baseline.channels)
-        guard run.network.canHaveBaseline, !isGiven || !own.isEmpty else { return whole }
-        let (x, condition) = try examples.examples((0..<examples.count).spread(atMost: count)).batch
-        let rows = (0..<condition.count).map { x.samples($0..<$0 + 1).elements }
-        let channels = isGiven ? own : Baseline.fitted(to: rows, conditions: condition.numbers, run.network)
-        let rest = Spectrum(of: Baseline.residuals(of: rows, conditions: condition.numbers, channels, run.network))
-        apply { Rules.setBaseline(&$0, channels, leaving: rest, of: whole) }
-        guard !run.network.baseline.channels.isEmpty else { return whole }
-        notes.append(
-            "the student starts from a map among the conditions, which leaves \(NumberText.figure(100 * rest.deviation / whole.deviation))% of the standard deviation"
-        )
-        return rest
     }
 
     /// Takes the network of `teacher.weights`. False if the run trains its teacher, or if the file does not describe it.
@@ -352,7 +349,9 @@ package struct Recipe {
         guard run.network.unet2D == nil, !run.teacher.isONNX else { return true }
         let file = try SafetensorsFile(weights: ShippedWeights.path(of: run.teacher.weights))
         guard let description = try? NetworkDescription(file) else { return false }
-        apply { ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "") }
+        set("as the teacher has it") {
+            ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "")
+        }
         return true
     }
 

@@ -2,7 +2,7 @@ import DMDKernels
 import DMDTensors
 
 /// How strong the patterns of some data are, in the networks' numbers. The noise levels of a run follow from it.
-package struct Spectrum: Sendable, Equatable {
+package struct Spectrum: Sendable, Equatable, Encodable {
     /// The root of the mean variance of a number.
     package let deviation: Double
     /// The deviation along the first principal component: the noise that hides it.

@@ -1,7 +1,9 @@
 import ArgumentParser
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDFiles
+import DMDForecasts
 import DMDKernels
 import DMDRecipe
 import DMDRuns
@@ -88,7 +90,7 @@ struct WorkerCommand: ParsableCommand {
     ) -> Worker {
         let logger = Logger(label: "rank \(communicator.rank)") { StreamLogHandler.standardError(label: $0) }
         return Worker(
-            configuration, communicator: communicator, control: control,
+            configuration.job, communicator: communicator, control: control,
             nodeName: ControlEnvironment.nodeName(ofRank: communicator.rank),
             printsWeightsHash: options.run.printWeightsHash, upTo: options.lastStage.until, logger: logger
         ) { line in
@@ -133,7 +135,7 @@ struct WorkerCommand: ParsableCommand {
             try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
             try configuration.checkMemory(
                 ranksHere: ranksHere ?? communicator.size,
-                dataBytes: configuration.dataBytes(of: try configuration.kind.open()))
+                dataBytes: configuration.kind.dataBytes(of: try configuration.kind.open()))
             try configuration.checkConvention(fresh: fresh).forEach(Self.say)
             let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh)
             lengths.notices.forEach(Self.say)

@@ -1,10 +1,11 @@
+import DMDApplications
 import DMDCommunication
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDKernels
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining

@@ -1,7 +1,8 @@
+import DMDApplications
 import DMDCommunication
 import DMDFiles
 import DMDLibrary
-import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTraining
 import Foundation
@@ -39,7 +40,7 @@ struct PipelineExtensionTests {
                 """, fileName: "letters.yaml"
         ).bindingTeacherFile()
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(),
+            configuration.job, communicator: SelfCommunicator(),
             control: try InProcessControl(
                 owning: OwnedRunFolder(configuration: configuration, fresh: false), rankCount: 1),
             printsWeightsHash: false, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

@@ -3,6 +3,7 @@ import DMDFiles
 import DMDModels
 import DMDRuns
 import DMDTestSupport
+import DMDTransforms
 import Foundation
 import Testing
 

@@ -1,5 +1,6 @@
 import DMDLibrary
 import DMDModels
+import DMDTransforms
 import Testing
 
 /// A network for points in the plane, with two labels.

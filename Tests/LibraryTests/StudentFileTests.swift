@@ -4,6 +4,7 @@ import DMDLibrary
 import DMDModels
 import DMDTensors
 import DMDTestSupport
+import DMDTransforms
 import Foundation
 import Glibc
 import Testing

@@ -3,6 +3,7 @@ import DMDFiles
 import DMDLibrary
 import DMDModels
 import DMDTensors
+import DMDTransforms
 import Foundation
 import Testing
 

@@ -3,6 +3,7 @@ import DMDFiles
 import DMDLibrary
 import DMDModels
 import DMDTensors
+import DMDTransforms
 import Foundation
 
 /// Makes the library compute on one thread. Every suite that computes calls this first.

@@ -2,6 +2,7 @@ import DMDFiles
 import DMDModels
 import DMDTensors
 import DMDTestSupport
+import DMDTransforms
 import Foundation
 import Testing
 

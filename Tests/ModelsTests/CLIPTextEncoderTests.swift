@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct CLIPTextEncoderTests {
     @Test("With the published configurations, the encoders have as many tensors and weights as the published ones")

@@ -2,6 +2,7 @@ import DMDTensors
 import Testing
 
 @testable import DMDModels
+@testable import DMDTransforms
 
 struct ColumnCurvesTests {
     /// Series of 2 x 32 normal numbers in steps of 0.25, whose means rise by 0.5 from place to place.

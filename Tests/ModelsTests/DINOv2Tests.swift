@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct DINOv2Tests {
     private static let folder = Bundle.module.bundleURL.appending(path: "Fixtures/dinov2").path

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct HuggingFaceCacheTests {
     private let home: FixtureFolder

@@ -4,6 +4,7 @@ import DMDTestSupport
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct LowRankAdaptersTests {
     /// A U-Net with adapters of which neither factor is zero, and the same network with the adapters merged.

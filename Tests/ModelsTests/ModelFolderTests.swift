@@ -6,6 +6,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct ModelFolderTests {
     private static let unet = "unet/diffusion_pytorch_model"

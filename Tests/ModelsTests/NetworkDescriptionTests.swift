@@ -1,5 +1,6 @@
 import DMDFiles
 import DMDModels
+import DMDTransforms
 import Foundation
 import Testing
 

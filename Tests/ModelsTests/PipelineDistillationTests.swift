@@ -6,6 +6,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 /// One iteration of DMD2 on a Stable Diffusion U-Net, beside the same iteration in PyTorch.
 @Suite struct PipelineDistillationTests {

@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct PipelineSamplingTests {
     /// Draws the second prompt in a copy of the pipeline with another scheduler, and expects the recorded latents and image.

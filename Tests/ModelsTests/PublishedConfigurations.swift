@@ -1,4 +1,5 @@
 @testable import DMDModels
+@testable import DMDPublished
 
 extension UNetConfiguration {
     /// SD v1.5.

@@ -1,5 +1,6 @@
 import DMDFiles
 import DMDModels
+import DMDPublished
 import DMDTensors
 import Foundation
 import Testing

@@ -6,6 +6,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDTransforms
 
 struct RingNetworkTests {
     private static func network(_ grid: [Int], knowsAngles: Bool = false) -> NetworkConfiguration {

@@ -7,6 +7,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 /// Folders as people save them after they have trained or changed a model.
 @Suite struct SavedModelTests {

@@ -1,6 +1,7 @@
 import DMDModels
 import DMDTensors
 import DMDTestSupport
+import DMDTransforms
 import Foundation
 import Testing
 

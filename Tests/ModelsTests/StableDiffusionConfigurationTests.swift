@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 struct StableDiffusionConfigurationTests {
     @Test("The files of SD v1.5 describe its networks, and missing keys have their defaults")

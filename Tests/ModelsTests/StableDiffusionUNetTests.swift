@@ -4,6 +4,7 @@ import DMDTensors
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct StableDiffusionUNetTests {
     /// The U-Net of a pipeline, and the input that the fixture has results for.

@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 /// Students as folders that diffusers reads. `scripts/compare/check-diffusers` lets diffusers read some.
 @Suite struct StudentFolderTests {

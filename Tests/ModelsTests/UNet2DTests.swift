@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct UNet2DTests {
     @Test("Output and gradient equal those of diffusers, for old files and for new ones", arguments: ["old", "new"])

@@ -4,6 +4,7 @@ import Glibc
 import Testing
 
 @testable import DMDModels
+@testable import DMDPublished
 
 @Suite struct VariationalAutoencoderTests {
     /// The autoencoder of a pipeline.

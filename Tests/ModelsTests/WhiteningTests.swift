@@ -2,6 +2,7 @@ import DMDTensors
 import Testing
 
 @testable import DMDModels
+@testable import DMDTransforms
 
 struct WhiteningTests {
     /// Random walks through all numbers, whose first pattern has thousands of times the variance of their last.

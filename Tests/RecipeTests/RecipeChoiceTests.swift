@@ -1,5 +1,7 @@
+import DMDApplications
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDModels
 import DMDRecipe
 import DMDRuns
@@ -57,6 +59,18 @@ struct RecipeChoiceTests {
         #expect { try chosen([300], override) } throws: { "\($0)".contains(override.prefix { $0 != "=" }) }
     }
 
+    @Test("The file says why a key has its value")
+    func reasons() throws {
+        let recipe = try Recipe(source: "digits", minutes: 1, calls: 1, overrides: ["distil.minIndex=30"], cores: 2) {
+            _, _, _ in
+            var pace = Pace()
+            (pace.distil, pace.call) = (0.1, 1e-4)
+            return pace
+        }
+        #expect(recipe.yaml.contains("minIndex: 30  # your choice"))
+        #expect(recipe.yaml.contains("]  # enough noise to hide the strongest pattern"))
+    }
+
     @Test("Each core gets a rank, and all ranks equally many microbatches", arguments: [3, 12, 96])
     func cores(count: Int) throws {
         let run = try chosen([5], cores: count)
@@ -77,7 +91,7 @@ struct RecipeChoiceTests {
     func memoryOfVerdict() throws {
         let runs = try [1000, 0.27].map { try chosen([60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2") }
         #expect(runs[1].launch.ranks == 2 && (300..<runs[0].evaluate.images).contains(runs[1].evaluate.images))
-        let bytes = try runs.map { $0.rankBytes(dataBytes: $0.dataBytes(of: try $0.kind.open())) }
+        let bytes = try runs.map { $0.rankBytes(dataBytes: $0.kind.dataBytes(of: try $0.kind.open())) }
         #expect(bytes.map { 2 * Double($0) <= 0.9 * 0.27 * 0x1p30 } == [false, true], "\(bytes)")
     }
 

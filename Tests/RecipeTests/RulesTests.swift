@@ -1,266 +1,129 @@
 import DMDDiffusion
-import DMDKernels
 import DMDModels
 import DMDRecipe
 import DMDRuns
-import DMDTensors
 import DMDTraining
 import Testing
 
 struct RulesTests {
-    private static let tenMinutes = Budget(seconds: 600, cores: 2)
-
-    private static func network(_ sizes: [Int], count: Int = 100_000_000, _ budget: Budget = tenMinutes)
-        -> NetworkConfiguration
+    private func draft(_ type: NetworkConfiguration.NetworkType = .grid, _ prediction: Prediction = .epsilon)
+        -> RunConfiguration
     {
-        let data = NetworkConfiguration(
-            resolution: 1, imageChannels: sizes.reduce(1, *), classes: 1, conditional: false)
-        return Rules.network(data, ExampleShape(arraySizes: sizes), count: count, budget)
-    }
-
-    private static func weightCount(_ network: NetworkConfiguration) -> Int {
-        network.makeBackbone().layout.parameterCount
-    }
-
-    @Test(
-        "Examples of any shape get a network that can be built, and more time a larger one",
-        arguments: [
-            [1], [7], [200], [2, 128], [1001], [3, 17], [1, 28, 28], [73, 144], [45, 16, 9], [20, 31, 33, 2],
-        ])
-    func networks(sizes: [Int]) {
-        let (small, large) = (Self.network(sizes), Self.network(sizes, Budget(seconds: 36000, cores: 8)))
-        #expect(small.faults.isEmpty && large.faults.isEmpty)
-        #expect((small.backbone == .mlp) == ExampleShape(arraySizes: sizes).gridSizes.isEmpty)
-        #expect(Self.weightCount(large) > Self.weightCount(small))
-    }
-
-    @Test("Showers in round layers keep their network, which grows with the time")
-    func rings() {
-        var data = NetworkConfiguration(
-            backbone: .rings, resolution: 1, imageChannels: 6480, classes: 1, conditional: false,
-            numberCount: 1 + LayerNumbers.count(in: [45, 16, 9]))
-        data.arraySizes = [45, 16, 9]
-        let networks = [60.0, 600, 36000].map {
-            Rules.network(data, ExampleShape(arraySizes: data.arraySizes), count: 10_000, Budget(seconds: $0, cores: 2))
+        var run = RunConfiguration(name: "")
+        (run.network.backbone, run.distil.recipe) = (type, .short)
+        if type == .onnx {
+            (run.teacher.weights, run.network.prediction, run.network.noiseSchedule) = ("model.onnx", prediction, .ddpm)
         }
-        let counts = networks.map(Self.weightCount)
-        #expect(networks.allSatisfy { $0.backbone == .rings && $0.faults.isEmpty })
-        #expect(networks[1].channels == 32 && networks[1].blocks == 4, "as in configs/geant4.yaml")
-        #expect(counts[0] < counts[1] && counts[1] < counts[2])
+        return run
     }
 
-    @Test("Few examples get a small network, however long the run")
-    func fewExamples() {
-        #expect(Self.weightCount(Self.network([10], count: 3000, Budget(seconds: 36000, cores: 64))) <= 40_000)
+    private func fingerprint(deviation: Double = 0.5, leading: Double = 30) -> Fingerprint {
+        Fingerprint(Spectrum(deviation: deviation, leadingDeviation: leading), weightCount: 100_000)
     }
 
-    @Test("A batch grows with the time, and shrinks for a network that is large for it")
-    func batches() {
-        let (sizes, night) = ([3, 32, 32], Budget(seconds: 36000, cores: 2))
-        func batch(networkOf fitted: Budget, _ budget: Budget) -> Int {
-            var run = RunConfiguration(name: "")
-            run.network = Self.network(sizes, fitted)
-            Rules.setBatches(&run, ExampleShape(arraySizes: sizes), budget)
-            return run.distil.batch
-        }
-        #expect(batch(networkOf: Self.tenMinutes, Self.tenMinutes) == 32)
-        #expect(batch(networkOf: night, night) == 64)
-        #expect(batch(networkOf: Budget(seconds: 36000, cores: 4096), night) == 16)
-    }
-
-    @Test("An ONNX teacher that is as cheap as a network for rows has their batch")
-    func batchOfCheapTeacher() {
-        let batches = [[24], [1, 32, 32]].map { sizes in
-            var run = RunConfiguration(name: "")
-            (run.network, run.teacher.weights) = (Self.network(sizes), "model.onnx")
-            Rules.setBatches(&run, ExampleShape(arraySizes: [2, 12]), Self.tenMinutes)
-            return run.distil.batch
-        }
-        #expect(batches == [512, 32])
-    }
-
-    @Test("Rows are whitened fully, and maps the less the emptier they are")
-    func whitening() {
-        let (row, map) = (ExampleShape(arraySizes: [10]), ExampleShape(arraySizes: [1, 32, 32]))
-        #expect([0, 0.5, 1].map { Rules.whitening(of: row, shareOfZeros: $0) } == [1, 1, 1])
-        #expect([0, 0.5, 1].map { Rules.whitening(of: map, shareOfZeros: $0) } == [0.6, 0.3, 0])
-    }
-
-    @Test("The spectrum has the deviation of the strongest pattern, and no part in the mean")
-    func spectrum() {
-        let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2000, 101), step: 0, firstSample: 0)
-            .elements
-        // 100 numbers with a common part of deviation 0.3, and one of 0.4 of their own.
-        let found = Spectrum(
-            of: (0..<2000).map { n in (1...100).map { 5 + 0.3 * noise[101 * n] + 0.4 * noise[101 * n + $0] } })
-        #expect(abs(found.deviation - 0.5) < 0.02 && abs(found.leadingDeviation - 3.03) < 0.15, "\(found)")
-        #expect(Spectrum(of: [[1, 2], [1, 2]]) == Spectrum(deviation: 0, leadingDeviation: 0))
-    }
+    private let map = [Baseline.Channel(map: 0, factor: 1, offset: 0)]
 
     @Test(
         "The student starts above the strongest pattern, and each call is matched", arguments: [0.0, 1.3, 15, 400],
         [1, 2, 4, 8])
     func noiseLevels(leading: Double, calls: Int) {
-        var run = RunConfiguration(name: "")
-        Rules.setNoiseLevels(&run, Spectrum(deviation: 0.5, leadingDeviation: leading), calls: calls)
-        let sigmas = run.distil.studentSigmas
-        #expect(sigmas.count == calls && sigmas == Set(sigmas).sorted(by: >) && sigmas[0] >= min(80, 1.9 * leading))
-        #expect(Double(run.network.noiseSchedule.sigma(run.distil.maxIndex)) >= sigmas.dropFirst().first ?? 0)
-        #expect((1...1000).contains(run.distil.ganMaxIndex))
-    }
-
-    @Test("The student of an ONNX teacher is direct if it has one call", arguments: [1, 2])
-    func noiseLevelsOfOwnNetwork(calls: Int) {
-        var run = RunConfiguration(name: "")
-        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .epsilon, noiseSchedule: .ddpm)
-        Rules.setNoiseLevels(&run, Spectrum(deviation: 1, leadingDeviation: 30), calls: calls)
-        #expect(run.network.directStudent == (calls == 1))
-    }
-
-    @Test("A student of latents gets neither the range nor the waves of their pictures", arguments: ["", "taesd"])
-    func latents(autoencoder: String) {
-        var run = RunConfiguration(name: "")
-        (run.network.backbone, run.data.autoencoder) = (.onnx, autoencoder)
-        Rules.setStudentRange(&run, examples: [(-1000...1000).map { min(1, max(-1, Float($0) / 700)) }])
-        Rules.setStartWaves(&run, weightCount: 1 << 25) { _ in [Wave(frequencies: [0, 0, 0], mean: 0, deviation: 1)] }
-        #expect(run.network.studentRange == (autoencoder.isEmpty ? [-1, 1] : []))
-        #expect(run.network.startWaves.count == (autoencoder.isEmpty ? 1 : 0))
-    }
-
-    @Test("Only a baseline that explains most of the data is used, and sets the noise levels", arguments: [0.05, 0.6])
-    func baseline(rest: Double) {
-        var run = RunConfiguration(name: "")
-        run.network = NetworkConfiguration(backbone: .onnx, sigmaData: 1, prediction: .v, noiseSchedule: .ddpm)
-        let left = Spectrum(deviation: rest, leadingDeviation: rest)
-        Rules.setBaseline(
-            &run, [.init(map: 0, factor: 1, offset: 0)], leaving: left, of: Spectrum(deviation: 1, leadingDeviation: 30)
+        let choices = Choices(for: draft(), fingerprint(leading: leading), calls: calls)
+        let (sigmas, highest) = (
+            choices[\.distil.studentSigmas], NoiseSchedule.karras.sigma(choices[\.distil.maxIndex])
         )
-        Rules.setNoiseLevels(&run, left, calls: 1)
-        #expect(run.network.directStudent == (rest == 0.05) && run.distil.studentSigmas == [rest == 0.05 ? 0.1 : 2])
+        #expect(sigmas.count == calls && sigmas == Set(sigmas).sorted(by: >) && sigmas[0] >= min(80, 1.9 * leading))
+        #expect(Double(highest) >= sigmas.dropFirst().first ?? 0)
+        #expect((1...1000).contains(choices[\.distil.ganMaxIndex]))
+    }
+
+    @Test("A student of several calls is not direct, and has half the rate", arguments: [(1, 4e-4), (2, 2e-4)])
+    func calls(count: Int, rate: Double) {
+        var given = draft(.onnx)
+        given.distil.studentSigmas = Array([3, 1].prefix(count))
+        for choices in [
+            Choices(for: draft(.onnx), fingerprint(), calls: count),
+            Choices(for: given, fingerprint(), givenKeys: ["distil.studentSigmas"]),
+        ] {
+            #expect(choices[\.network.directStudent] == (count == 1))
+            #expect(choices[\.distil.studentLearningRate] == rate)
+            #expect(choices[\.distil.criticLearningRate] == 2e-3)
+        }
+    }
+
+    @Test(
+        "Only a large teacher's student gets waves, and one of latents not even the range of their pictures",
+        arguments: [("", 1 << 25, 64), ("", 1 << 20, 0), ("taesd", 1 << 25, 0)])
+    func start(autoencoder: String, weightCount: Int, waves: Int) {
+        var run = draft(.onnx)
+        run.data.autoencoder = autoencoder
+        let values = (-1024..<1024).map { min(1, max(-1, Float($0) / 700)) }
+        let sample = stride(from: 0, to: values.count, by: 64).map { Array(values[$0...].prefix(64)) }
+        let choices = Choices(for: run, Fingerprint(of: sample, run, weightCount: weightCount))
+        #expect(choices[\.network.studentRange] == (autoencoder.isEmpty ? [-1, 1] : []))
+        #expect(choices[\.network.startWaves].count == waves)
+    }
+
+    @Test(
+        "A student starts lower from waves the fewer calls it has, unless the user wants none",
+        arguments: [(false, [2.0], 0.3), (false, [3.8, 1.1], 1.5), (true, [5], 1)])
+    func waves(areRefused: Bool, sigmas: [Double], ganShare: Double) {
+        var found = fingerprint(leading: 50)
+        found.waves = (0..<64).map { Wave(frequencies: [$0 / 8, $0 % 8, 0], mean: 0, deviation: 50 / Double($0 + 1)) }
+        let choices = Choices(
+            for: draft(.onnx), found, calls: sigmas.count, givenKeys: areRefused ? ["network.startWaves"] : [])
+        #expect(choices[\.distil.studentSigmas] == sigmas)
+        #expect(choices[\.network.directStudent] == areRefused)
+        #expect(choices[\.distil.ganShare] == ganShare)
+    }
+
+    @Test(
+        "Only a baseline that explains most of the data is used, and sets the noise levels",
+        arguments: [(0.05, 0.1), (0.6, 60)])
+    func baseline(rest: Double, sigma: Double) {
+        var found = fingerprint(deviation: 1)
+        found.guess = .init(map, leaving: Spectrum(deviation: rest, leadingDeviation: rest))
+        let choices = Choices(for: draft(.onnx, .v), found)
+        #expect(choices[\.network.directStudent] == (rest == 0.05))
+        #expect(choices[\.distil.studentSigmas] == [sigma])
     }
 
     @Test("A baseline that the user has set gets its deviation, however little it explains")
     func givenBaseline() {
-        var run = RunConfiguration(name: "")
-        let (own, whole) = (
-            [Baseline.Channel(map: 0, factor: 1, offset: 0)], Spectrum(deviation: 1, leadingDeviation: 9)
+        var (run, found) = (draft(.onnx), fingerprint(deviation: 1))
+        (run.network.baseline.channels, found.guess) = (
+            map, .init(map, leaving: Spectrum(deviation: 0.6, leadingDeviation: 2))
         )
-        run.network.baseline.channels = own
-        Rules.setBaseline(&run, own, leaving: Spectrum(deviation: 0.6, leadingDeviation: 2), of: whole)
-        #expect(run.network.drawnDeviation == 0.6)
+        #expect(Choices(for: run, found, givenKeys: ["network.baseline"])[\.network.baseline.deviation] == 0.6)
     }
 
-    @Test("A student of several calls has half the rate, and its critic the same")
-    func ratesOfCalls() {
-        let runs = [[3.0], [3, 1]].map { sigmas in
-            var run = RunConfiguration(name: "")
-            (run.distil.recipe, run.distil.studentSigmas) = (.short, sigmas)
-            Rules.setRates(&run, weightCount: 100_000)
-            return run.distil
-        }
-        #expect(runs.map(\.studentLearningRate) == [4e-4, 2e-4] && runs.map(\.criticLearningRate) == [2e-3, 2e-3])
-    }
-
-    @Test("The stages fill the time, and a length that is given stays", arguments: [[], ["teacher.steps"]])
-    func lengths(given: [String]) {
-        var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
-        Rules.setLengths(&run, pace, exampleCount: 10_000, Self.tenMinutes, isGiven: given.contains)
-        let training =
-            Double(run.teacher.steps) * 0.02 + pace.seconds(of: .imitate, steps: run.imitate.steps, run) + Double(
-                run.distil.studentUpdates)
-            * 0.1
-        #expect((540...580).contains(training), "\(training)")
-        #expect((run.teacher.steps == 1500) == !given.isEmpty)
-    }
-
-    @Test("The evaluation gets as many examples as fit into a tenth of the time")
-    func evaluationLength() throws {
-        var (run, pace) = (RunConfiguration(name: ""), Pace())
-        let plan = try #require(try run.kind.judgingPlan(of: run.kind.open()))
-        (pace.distil, pace.call, pace.judging) = (0.1, 1e-3, plan)
-        Rules.setLengths(&run, pace, exampleCount: 1797, Self.tenMinutes) { _ in false }
-        let images = run.evaluate.images
-        let calls = images * (run.teacherSampler.networkCalls + 1) + plan.furtherCalls(images: images)
-        let seconds = Double(calls) * pace.call + plan.seconds(images: images, ranks: run.launch.ranks)
-        #expect((30...60).contains(seconds), "\(seconds)")
-    }
-
-    @Test("Ten minutes give the challenge's figures enough showers, but not one minute, or too little memory")
-    func challengeShowers() {
-        var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 5e-4, 0.09, 2000)
-        for (seconds, room, images) in [(600.0, 5000, 500), (60, 5000, 300), (600, 400, 400)] {
-            let budget = Budget(seconds: seconds, cores: 2)
-            Rules.setLengths(&run, pace, exampleCount: 10_000, mostInMemory: room, budget) { _ in false }
-            #expect(run.evaluate.images == images)
-        }
-    }
-
-    @Test("A short imitation pays for the teacher's samples in each step")
-    func shortImitation() {
-        var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (run.teacher.sampler, run.imitate.teacherSteps, run.imitate.reuse, run.distil.batch) = (.ddim, 8, 4, 16)
-        (pace.imitate, pace.call) = (1, 1.0 / 16)
-        #expect([10, 32, 128, 129].map { pace.seconds(of: .imitate, steps: $0, run) } == [90, 288, 384, 393])
+    private func showers(updates: Int) -> Choices {
+        var run = draft(.rings)
+        run.distil.studentUpdates = updates
+        return Choices(for: run, fingerprint())
     }
 
     @Test("A long run of showers has lower rates", arguments: [(5700, 6e-4, 2e-3), (21_000, 3e-4, 1e-3)])
     func longShowerRun(updates: Int, student: Double, critic: Double) {
-        var run = RunConfiguration(name: "")
-        (run.distil.studentUpdates, run.distil.studentLearningRate, run.distil.criticLearningRate) = (
-            updates, 6e-4, 2e-3
-        )
-        Rules.lowerRatesOfLongShowerRun(&run)
-        #expect((run.distil.studentLearningRate, run.distil.criticLearningRate) == (student, critic))
+        #expect(showers(updates: updates)[\.distil.studentLearningRate] == student)
+        #expect(showers(updates: updates)[\.distil.criticLearningRate] == critic)
     }
 
     @Test(
         "Showers that are trained longer get the rates of a run that was as long from its start",
         arguments: [3000, 9000])
     func extendedShowerRun(planned: Int) {
-        var run = RunConfiguration(name: "")
-        #expect(Rules.learningRateFactor(of: run, planned: planned, updates: 40_000) == 1)
-        run.network.backbone = .rings
-        let rates = [planned, 40_000].map { updates in
-            var run = run
-            run.distil.studentUpdates = updates
-            Rules.lowerRatesOfLongShowerRun(&run)
-            return run.distil.criticLearningRate
+        let factors = [draft(), draft(.rings)].map {
+            Regime(of: $0).learningRateFactor(planned: planned, updates: 40_000)
         }
+        let rates = [planned, 40_000].map { showers(updates: $0)[\.distil.criticLearningRate] }
         // All three numbers have two digits.
-        #expect(
-            abs(Rules.learningRateFactor(of: run, planned: planned, updates: 40_000) * rates[0] / rates[1] - 1) < 0.05)
+        let error = abs(factors[1] * rates[0] / rates[1] - 1)
+        #expect(factors[0] == 1 && error < 0.05)
     }
 
     @Test("The levels of a student of showers descend from 2.5", arguments: [0.5, 7, 40], [1, 2, 8])
     func showerLevels(leading: Double, calls: Int) {
-        var run = RunConfiguration(name: "")
-        Rules.setNoiseLevels(&run, Spectrum(deviation: 0.5, leadingDeviation: leading), calls: calls)
-        Rules.setShowerLosses(&run)
-        let sigmas = run.distil.studentSigmas
+        let sigmas = Choices(for: draft(.rings), fingerprint(leading: leading), calls: calls)[\.distil.studentSigmas]
         #expect(sigmas.count == calls && sigmas[0] == 2.5 && sigmas == Set(sigmas).sorted(by: >))
     }
-
-    @Test("A long run gives its classifier no more steps than it can use")
-    func classifierSteps() {
-        var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.classifier, pace.distil, pace.call) = (0.1, 10, 0.05)
-        Rules.setLengths(&run, pace, exampleCount: 1000, Budget(seconds: 36000, cores: 2)) { _ in false }
-        #expect(run.classifier.steps == 4000)
-    }
-
-    @Test("A recipe gives defaults, and a key wins over them")
-    func presets() throws {
-        let paper = try RunConfiguration.parse(
-            yaml: "run: {name: a}\ndistil: {recipe: paper, ratio: 2}", fileName: "a.yaml"
-        ).distil
-        #expect(paper.ratio == 2 && paper.criticLevels == .all && paper.studentSigmas == [80])
-        #expect(paper.studentLearningRate == 2e-6 && paper.ganWeight == 3e-3 && !paper.criticKnowsCall)
-    }
-
-    @Test(
-        "A chosen number has the two digits that a person types",
-        arguments: [(0.7983, 0.80), (0.04, 0.04), (0.000_123_4, 0.000_12), (1.26, 1.3), (123, 120), (9.96, 10)])
-    func rounding(number: Double, typed: Double) { #expect(Rules.rounded(number) == typed) }
 }

@@ -1,6 +1,7 @@
 import DMDDatasets
 import DMDFiles
-package import DMDModels
+import DMDModels
+package import DMDTransforms
 
 /// Writes arrays of float32 in the format of the path's extension. `rows` returns the numbers of some neighbouring examples.
 package func writeArrays(to path: String, _ arrays: [(name: String, sizes: [Int], rows: (Range<Int>) -> [Float])])

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 package import DMDRuns
@@ -18,7 +19,7 @@ package func runAllStages(
         let control: any ControlLink = lead ?? UnheardRank(launchNumber: launchNumber)
         var lines: [String] = []
         let worker = Worker(
-            configuration, communicator: communicator, control: control, printsWeightsHash: true,
+            configuration.job, communicator: communicator, control: control, printsWeightsHash: true,
             upTo: last, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { lines.append($0) }
         _ = try worker.run()

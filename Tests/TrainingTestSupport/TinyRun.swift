@@ -1,3 +1,4 @@
+import DMDApplications
 package import DMDDiffusion
 import DMDEvaluation
 import DMDKernels

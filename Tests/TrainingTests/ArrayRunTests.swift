@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
@@ -10,6 +11,7 @@ import DMDRuns
 import DMDTestSupport
 import DMDTraining
 import DMDTrainingTestSupport
+import DMDTransforms
 import Foundation
 import Logging
 import Testing

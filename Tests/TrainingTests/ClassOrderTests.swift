@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDDatasets
 import DMDFiles
 import DMDModels
@@ -34,7 +35,7 @@ struct ClassOrderTests {
     /// Prepares the data, and returns the brightness of each class in the order of their numbers.
     private func learnt() throws -> [Float] {
         _ = try runAllStages(configuration, upTo: .prepare)
-        let examples = try configuration.openPreparedData()
+        let examples = try configuration.kind.openPreparedData()
         return try (0..<2).map { label in
             try examples.examples([examples.labels.firstIndex(of: label) ?? 0]).pixels[0]
         }

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDEvaluation
 import DMDRuns
 import DMDTraining

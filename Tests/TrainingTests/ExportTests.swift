@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
@@ -45,7 +46,7 @@ struct ExportTests {
         var lines: [String] = []
         let control = ScriptedControl(runFolder: configuration.run.folder)
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(), control: control, printsWeightsHash: true,
+            configuration.job, communicator: SelfCommunicator(), control: control, printsWeightsHash: true,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { lines.append($0) }
         #expect(try worker.run() == .finished)

@@ -3,6 +3,7 @@ import DMDModels
 import Foundation
 import Testing
 
+@testable import DMDApplications
 @testable import DMDRuns
 @testable import DMDTraining
 

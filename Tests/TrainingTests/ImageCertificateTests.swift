@@ -4,6 +4,7 @@ import DMDTensors
 import DMDTrainingTestSupport
 import Testing
 
+@testable import DMDApplications
 @testable import DMDTraining
 
 /// Certificates of images of which a classifier has already said what they show.

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDDatasets
 import DMDDiffusion
@@ -68,7 +69,7 @@ struct ImageSizeTests {
             configuration.network = NetworkConfiguration(
                 resolution: resolution, imageChannels: 3, classes: 1, attentionResolutions: [])
             _ = try runAllStages(configuration, upTo: .prepare)
-            let examples = try configuration.openPreparedData()
+            let examples = try configuration.kind.openPreparedData()
             #expect(examples.height == resolution && examples.count == 1)
             #expect(try examples.examples([0]).pixels.count == resolution * resolution * 3)
         }

@@ -6,6 +6,7 @@ import Foundation
 import Logging
 import Testing
 
+@testable import DMDApplications
 @testable import DMDTraining
 
 struct InLoopEvaluationTests {

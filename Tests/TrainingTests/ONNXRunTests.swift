@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles

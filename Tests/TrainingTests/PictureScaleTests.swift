@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -32,7 +33,7 @@ struct PictureScaleTests {
     func wholeRun() throws {
         let configuration = try configuration()
         _ = try runAllStages(configuration)
-        let learnt = try configuration.openPreparedData()
+        let learnt = try configuration.kind.openPreparedData()
         let pixels = try learnt.examples(Array(0..<learnt.count)).pixels
         #expect(pixels.count == 70 * 64 && pixels.max() == 1)
         #expect(pixels.filter { $0 == 1 }.count == 1)

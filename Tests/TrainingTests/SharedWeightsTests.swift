@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDRuns
 import DMDTensors
@@ -21,7 +22,7 @@ struct SharedWeightsTests {
         let configuration = TinyRun().configuration
         return try InProcessCommunicator.run(rankCount: nodes.count) { communicator in
             let worker = Worker(
-                configuration, communicator: communicator, control: UnheardRank(launchNumber: 1),
+                configuration.job, communicator: communicator, control: UnheardRank(launchNumber: 1),
                 nodeName: nodes[communicator.rank], printsWeightsHash: false,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             ) { _ in }

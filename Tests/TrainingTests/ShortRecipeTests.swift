@@ -11,6 +11,7 @@ import DMDTrainingTestSupport
 import Foundation
 import Testing
 
+@testable import DMDApplications
 @testable import DMDTraining
 
 /// Whole runs of `distil.recipe: short`, on points with a known distribution.

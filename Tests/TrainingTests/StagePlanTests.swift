@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDDiffusion
 import DMDModels
 import DMDRuns

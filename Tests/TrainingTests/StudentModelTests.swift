@@ -1,9 +1,11 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
 import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTensors
 import DMDTraining
@@ -44,7 +46,7 @@ struct StudentModelTests {
                     """, fileName: "tiny.yaml", overrides: []
             ).bindingTeacherFile()
             let worker = Worker(
-                configuration, communicator: SelfCommunicator(),
+                configuration.job, communicator: SelfCommunicator(),
                 control: ScriptedControl(runFolder: configuration.run.folder), printsWeightsHash: false,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             ) { _ in }

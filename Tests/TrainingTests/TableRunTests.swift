@@ -8,9 +8,11 @@ import DMDModels
 import DMDTensors
 import DMDTestSupport
 import DMDTrainingTestSupport
+import DMDTransforms
 import Foundation
 import Testing
 
+@testable import DMDApplications
 @testable import DMDRuns
 @testable import DMDTraining
 

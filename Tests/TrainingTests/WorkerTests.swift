@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
@@ -17,7 +18,7 @@ struct WorkerTests {
     ) throws -> (ending: WorkerEnding, lines: [String]) {
         var lines: [String] = []
         let worker = Worker(
-            configuration, communicator: communicator, control: control, printsWeightsHash: true,
+            configuration.job, communicator: communicator, control: control, printsWeightsHash: true,
             endSaveRetry: SaveRetry(seconds: 0.01, attempts: 3),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { lines.append($0) }
@@ -142,7 +143,7 @@ struct WorkerTests {
         configuration.run.stopAfter = 100
         let first = ScriptedControl(runFolder: temporary.folder)
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(), control: first, printsWeightsHash: false, upTo: .pairs,
+            configuration.job, communicator: SelfCommunicator(), control: first, printsWeightsHash: false, upTo: .pairs,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }
         #expect(try worker.run() == .finished && first.isFinished)

@@ -32,12 +32,7 @@ package enum ArrayFile {
         isNamedAsText(path) || endings.contains(FileExtension.of(path))
     }
 
-    static func isNamedAsText(_ path: String) -> Bool { ["csv", "tsv", "tab"].contains(ending(ofText: path)) }
-
-    /// The extension without `.gz`.
-    static func ending(ofText path: String) -> String {
-        FileExtension.of(FileExtension.of(path) == "gz" ? FileExtension.stem(of: path) : path)
-    }
+    static func isNamedAsText(_ path: String) -> Bool { ["csv", "tsv", "tab"].contains(FileExtension.ofText(path)) }
 
     /// The format of a file that should hold arrays. If its signature does not tell, its name does, and the reader says
     /// what is wrong.
@@ -59,7 +54,7 @@ package enum ArrayFile {
         if NetCDF3File.isNetCDF3(start) { return .netCDF3 }
         if let problem = foreignFormat(path, start: start) { return .foreign(problem) }
         if isHDF5(file) { return .hdf5 }
-        return isNamedAsText(path) || ["txt", "dat"].contains(ending(ofText: path)) && isTable(file) ? .text : nil
+        return isNamedAsText(path) || ["txt", "dat"].contains(FileExtension.ofText(path)) && isTable(file) ? .text : nil
     }
 
     /// What a file is that is not read, and how to convert it.
@@ -172,30 +167,11 @@ package enum ArrayFile {
             ? try WordArray(name: array.name, sizes: array.isSingleNumber ? [] : array.sizes, read: array.texts) : array
     }
 
-    /// What a file holds.
-    package struct Contents: Sendable, Equatable {
-        /// The names of the arrays, for ``open(_:array:hints:)``. A column of a table in the file is `table/column`.
-        package var arrays: [String] = []
-        /// The names of those tables. The empty one is the file itself.
-        package var tables: [String] = []
-        /// The names of what cannot be opened, each with the reason.
-        package var closed: [String] = []
-        /// The groups in which pandas has saved a data frame.
-        var frames: [String] = []
-        /// True for a ``Par04File``.
-        var isOfPar04 = false
-
-        /// Adds an array, or a table if it has columns.
-        mutating func add(_ name: String, columns: [String]) {
-            guard !columns.isEmpty else { return arrays.append(name) }
-            tables.append(name)
-            arrays += columns.map { name.isEmpty ? $0 : name + "/" + $0 }
-        }
-    }
-
     /// Lists what a file holds. Throws: if it is no file of arrays.
-    package static func contents(of path: String, hints: TableHints = TableHints()) throws(DatasetError) -> Contents {
-        var contents = Contents()
+    package static func contents(of path: String, hints: TableHints = TableHints()) throws(DatasetError)
+        -> ArrayContents
+    {
+        var contents = ArrayContents()
         switch expectedFormat(path) {
         case .npy: contents.add("", columns: try NPYFile(path: path).columns)
         case .npz: contents = try NPZFile.open(path).contents
@@ -259,5 +235,17 @@ extension ArrayFile {
             (try? openFile(file, array: "incident_energies"))?.width == 1
         else { return nil }
         return try? openFile(file, array: "showers").width
+    }
+}
+
+extension TableHints {
+    /// Throws: if something is stated about a file that is no text, where it would have no effect.
+    package func checkApply(to path: String) throws(DatasetError) {
+        guard let key = statedKeys.first, let file = try ArrayFile.files(at: path).first, FileState(file) != nil,
+            ArrayFile.expectedFormat(file) != .text
+        else { return }
+        throw .unusable(
+            source: key,
+            problem: "it is for tables of text, but \(file) has names and types of its own; leave the key out")
     }
 }

@@ -247,7 +247,7 @@ package final class HDF5Array: NumberArray {
 
     /// The names of the arrays in a group, and of what cannot be opened.
     private struct Contents: Sendable {
-        var found = ArrayFile.Contents()
+        var found = ArrayContents()
         var closed: [(name: String, problem: String)] = []
     }
 
@@ -304,7 +304,7 @@ package final class HDF5Array: NumberArray {
 
 extension HDF5Array {
     /// Lists what a file holds. Throws: if it is not an HDF5 file.
-    static func contents(of path: String) throws(DatasetError) -> ArrayFile.Contents {
+    static func contents(of path: String) throws(DatasetError) -> ArrayContents {
         try checkAccess(path)
         return try withLibrary { () throws(DatasetError) in
             let file = try openFile(path)

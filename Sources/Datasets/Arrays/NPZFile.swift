@@ -45,8 +45,8 @@ struct NPZFile {
     }
 
     /// The arrays, and the columns of those that are tables, as `table/column`.
-    var contents: ArrayFile.Contents {
-        zip(members, names).reduce(into: ArrayFile.Contents()) { contents, member in
+    var contents: ArrayContents {
+        zip(members, names).reduce(into: ArrayContents()) { contents, member in
             let columns = (try? open(member.0, name: member.1))?.columns ?? []
             contents.add(member.1, columns: columns)
         }

@@ -10,7 +10,7 @@ struct ColumnChoice {
     let conditions: [String]
     /// What was left out, and why.
     private(set) var notes: [String] = []
-    let contents: ArrayFile.Contents
+    let contents: ArrayContents
     let hints: TableHints
 
     /// Throws: if a name is there twice, or if the file does not tell which arrays are the examples.

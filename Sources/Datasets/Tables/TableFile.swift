@@ -43,14 +43,14 @@ package struct TableFile {
 
     /// True if the extension of a path is that of a format.
     package static func canWrite(_ path: String) -> Bool {
-        textEndings.contains(ArrayFile.ending(ofText: path))
+        textEndings.contains(FileExtension.ofText(path))
             || ["h5", "hdf5", "nc", "npy", "npz"].contains(FileExtension.of(path))
     }
 
     /// Writes the file, whole or not at all, in the format of its extension; HDF5 if that is no other's.
     package func write(to path: String) throws(CheckpointError) {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
-            let ending = ArrayFile.ending(ofText: path)
+            let ending = FileExtension.ofText(path)
             guard (Self.textEndings + ["nc", "npy", "npz"]).contains(ending) else {
                 guard withBooleans.writeHDF5(to: temporary) else {
                     throw .system(operation: "write", path: path, reason: "HDF5 refuses; is the disk full?")

@@ -26,7 +26,7 @@ package struct TableForm: Sendable, Equatable, Codable {
         switch ArrayFile.expectedFormat(path) {
         case .text:
             container = .text(try TextTable.open(path, choice.hints).dialect)
-            let ending = ArrayFile.ending(ofText: path)
+            let ending = FileExtension.ofText(path)
             self.ending = ending + (FileExtension.of(path) == "gz" ? ".gz" : "")
         case .npy: (container, ending) = (.npy, "npy")
         case .npz: (container, ending) = (.npz(isStructured: table != nil), "npz")

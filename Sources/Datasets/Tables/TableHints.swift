@@ -57,13 +57,4 @@ package struct TableHints: Sendable, Hashable {
         return zip(Self.keys, areStated).filter(\.1).map(\.0)
     }
 
-    /// Throws: if something is stated about a file that is no text, where it would have no effect.
-    package func checkApply(to path: String) throws(DatasetError) {
-        guard let key = statedKeys.first, let file = try ArrayFile.files(at: path).first, FileState(file) != nil,
-            ArrayFile.expectedFormat(file) != .text
-        else { return }
-        throw .unusable(
-            source: key,
-            problem: "it is for tables of text, but \(file) has names and types of its own; leave the key out")
-    }
 }

@@ -59,7 +59,7 @@ struct TextLayout: Sendable {
             let richest = Self.withMostNumbers(tables, column)
             self =
                 hints.keepsEarlierGuesses
-                ? richest : richest.orBetterFitting(tables, column, ending: ArrayFile.ending(ofText: content.name))
+                ? richest : richest.orBetterFitting(tables, column, ending: FileExtension.ofText(content.name))
         }
         if names?.contains(where: { $0.contains("\u{FFFD}") }) == true {
             throw .notText(source: content.name, line: headerLine ?? 1)

@@ -1,14 +1,18 @@
 package import DMDFiles
-import DMDTensors
+package import DMDTensors
 
 /// Attention with four linear layers, as published networks store them: for queries, keys, values and the result.
-struct AttentionLayer: Sendable {
+package struct AttentionLayer: Sendable {
     /// The names of the four layers in a library.
-    struct Names {
+    package struct Names {
         let queries: String, keys: String, values: String, result: String
 
-        static let transformers = Names(queries: "q_proj", keys: "k_proj", values: "v_proj", result: "out_proj")
-        static let diffusers = Names(queries: "to_q", keys: "to_k", values: "to_v", result: "to_out.0")
+        package init(queries: String, keys: String, values: String, result: String) {
+            (self.queries, self.keys, self.values, self.result) = (queries, keys, values, result)
+        }
+
+        package static let transformers = Names(queries: "q_proj", keys: "k_proj", values: "v_proj", result: "out_proj")
+        package static let diffusers = Names(queries: "to_q", keys: "to_k", values: "to_v", result: "to_out.0")
         /// The names in networks without text that older versions of diffusers wrote.
         static let oldDiffusers = Names(queries: "query", keys: "key", values: "value", result: "proj_attn")
 
@@ -25,7 +29,7 @@ struct AttentionLayer: Sendable {
         }
 
         /// Returns the name that a weight of diffusers has in these files.
-        static func stored(in files: [SafetensorsFile]) -> (String) -> String {
+        package static func stored(in files: [SafetensorsFile]) -> (String) -> String {
             let hasOldNames = files.contains { file in
                 file.entries.keys.contains { $0.contains(".\(oldDiffusers.result).") }
             }
@@ -40,7 +44,7 @@ struct AttentionLayer: Sendable {
     ///
     /// `contextChannels` is the width of the other sequence if the queries attend to one. Without `hasBias`, only the
     /// result has a bias.
-    init(
+    package init(
         _ layout: inout ParameterLayout, _ name: String, _ names: Names, channels: Int, contextChannels: Int? = nil,
         heads: Int, hasBias: Bool
     ) {
@@ -57,7 +61,7 @@ struct AttentionLayer: Sendable {
     /// before. `lengths` `[N]` says how many tokens of the context come before its padding.
     ///
     /// Shapes: x, addend and result `[N, ..., channels]`, context `[N, ..., contextChannels]`.
-    func callAsFunction(
+    package func callAsFunction(
         _ x: Variable, to context: Variable? = nil, lengths: Tensor? = nil, isCausal: Bool = false,
         _ weights: BoundWeights,
         adding addend: consuming Variable?
@@ -77,11 +81,11 @@ extension SafetensorsFile {
 
 /// diffusers' `Attention` in networks without text: x plus the attention of its pixels to each other, after a group
 /// normalisation.
-struct PixelAttention: Sendable {
+package struct PixelAttention: Sendable {
     private let norm: NormalizationLayer
     private let attention: AttentionLayer
 
-    init(
+    package init(
         _ layout: inout ParameterLayout, _ name: String, channels: Int, heads: Int, groups: Int, epsilon: Float
     ) {
         norm = NormalizationLayer(&layout, name + ".group_norm", channels: channels, groups: groups, epsilon: epsilon)
@@ -89,13 +93,13 @@ struct PixelAttention: Sendable {
     }
 
     /// Shapes: x and the result `[N, H, W, channels]`.
-    func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
+    package func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
         attention(norm(x, weights, activates: false), weights, adding: x)
     }
 }
 
 /// diffusers' `ResnetBlock2D`: norm1, SiLU, conv1; plus the embedding, if there is one; norm2, SiLU, conv2; plus x.
-struct ResnetBlock: Sendable {
+package struct ResnetBlock: Sendable {
     private let norm1: NormalizationLayer
     private let conv1: ConvolutionLayer
     private let timeProjection: LinearLayer?
@@ -104,7 +108,7 @@ struct ResnetBlock: Sendable {
     private let shortcut: ConvolutionLayer?
 
     /// `groups` and `epsilon` are those of both norms. `embedding` is the width of the embedding; nil for none.
-    init(
+    package init(
         _ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int, embedding: Int?, groups: Int,
         epsilon: Float
     ) {
@@ -123,7 +127,7 @@ struct ResnetBlock: Sendable {
     }
 
     /// Shapes: x `[N, H, W, inputs]`, embedding `[N, E]`, after its SiLU; result `[N, H, W, outputs]`.
-    func callAsFunction(_ x: Variable, embedding: Variable? = nil, _ weights: BoundWeights) -> Variable {
+    package func callAsFunction(_ x: Variable, embedding: Variable? = nil, _ weights: BoundWeights) -> Variable {
         var h = conv1(x, after: norm1.arguments(weights, activates: true), weights)
         if let timeProjection, let embedding { h = addToPixels(consume h, timeProjection(embedding, weights)) }
         return conv2(

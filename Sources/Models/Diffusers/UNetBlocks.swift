@@ -1,18 +1,18 @@
-import DMDTensors
+package import DMDTensors
 
 /// The blocks of a U-Net in the order and with the names of diffusers: an encoder, a middle, and a decoder that also
 /// reads the outputs of the encoder.
-struct UNetBlocks<Block: Sendable>: Sendable {
+package struct UNetBlocks<Block: Sendable>: Sendable {
     /// Where a block stands.
-    struct Place {
+    package struct Place {
         /// The beginning of its name, such as `down_blocks.0`, and its number there.
-        let stage: String
-        let index: Int
+        package let stage: String
+        package let index: Int
         /// The channels that it reads.
-        let inputs: Int
+        package let inputs: Int
         /// Its level; 0 is the finest. The middle belongs to the coarsest.
-        let level: Int
-        let attends: Bool
+        package let level: Int
+        package let attends: Bool
     }
 
     /// Blocks of one resolution, and the convolution on the way to the next.
@@ -28,7 +28,7 @@ struct UNetBlocks<Block: Sendable>: Sendable {
     /// `channels` and `attends` describe the levels, finest first. Each has `blocks` blocks in the encoder, and one
     /// more in the decoder. The first block of the middle always attends. With `padsOnlyEnds`, the convolutions that
     /// halve images pad them below and to the right alone.
-    init(
+    package init(
         _ layout: inout ParameterLayout, channels: [Int], attends: [Bool], blocks: Int, padsOnlyEnds: Bool = false,
         makeBlock: (inout ParameterLayout, Place) -> Block
     ) {
@@ -74,7 +74,7 @@ struct UNetBlocks<Block: Sendable>: Sendable {
 
     /// The outputs of the encoder's first levels for the decoder. The last one of all is that of the middle. `compute`
     /// applies a block.
-    func encode(
+    package func encode(
         _ x: Variable, levels: Int, _ weights: BoundWeights, _ compute: (Block, Variable) -> Variable
     ) -> [Variable] {
         var stream = x
@@ -95,10 +95,10 @@ struct UNetBlocks<Block: Sendable>: Sendable {
     }
 
     /// The stages of the decoder; 0 is the coarsest.
-    var decoderStages: Range<Int> { decoder.indices }
+    package var decoderStages: Range<Int> { decoder.indices }
 
     /// Computes a stage of the decoder. Its output takes the place of those that it reads.
-    func decode(
+    package func decode(
         stage: Int, _ outputs: inout [Variable], _ weights: BoundWeights, _ compute: (Block, Variable) -> Variable
     ) {
         var stream = outputs.removeLast()
@@ -113,17 +113,17 @@ struct UNetBlocks<Block: Sendable>: Sendable {
 }
 
 /// diffusers' `TimestepEmbedding`: two linear layers with SiLU between them.
-struct EmbeddingLayers: Sendable {
+package struct EmbeddingLayers: Sendable {
     private let linear1: LinearLayer
     private let linear2: LinearLayer
 
-    init(_ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int) {
+    package init(_ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int) {
         linear1 = LinearLayer(&layout, name + ".linear_1", inputs: inputs, outputs: outputs)
         linear2 = LinearLayer(&layout, name + ".linear_2", inputs: outputs, outputs: outputs)
     }
 
     /// Shapes: x `[N, inputs]`, result `[N, outputs]`.
-    func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
+    package func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
         linear2(silu(linear1(x, weights)), weights)
     }
 }

@@ -53,7 +53,7 @@ package struct ADMUNet: UNet {
         self.layout = layout
     }
 
-    func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable] {
+    package func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable] {
         var stream = inputConvolution(x, weights)
         var outputs = [stream]
         for block in encoder.prefix(levels).joined() {
@@ -63,7 +63,7 @@ package struct ADMUNet: UNet {
         return outputs
     }
 
-    func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
+    package func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
         decoder(outputs, embedding, weights)
     }
 

@@ -126,7 +126,7 @@ package struct SongUNet: UNet {
         self.layout = layout
     }
 
-    func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable] {
+    package func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable] {
         var stream = inputConvolution(x, weights)
         var pyramid = x
         var outputs = [stream]
@@ -142,7 +142,7 @@ package struct SongUNet: UNet {
         return outputs
     }
 
-    func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
+    package func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
         decoder(outputs, embedding, weights)
     }
 

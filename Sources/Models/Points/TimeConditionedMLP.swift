@@ -1,15 +1,15 @@
-import DMDDiffusion
-import DMDTensors
+package import DMDDiffusion
+package import DMDTensors
 
 /// A small network for points, arrays and tiny images: residual blocks of linear layers, each told the noise level and
 /// the condition.
 ///
 ///     x (of a point also waves of x) → linear → `blocks` x block (the feature) → `blocks` x block → SiLU → linear
 ///     block: x + linear(SiLU(linear(SiLU(x)) + affine(embedding)))
-struct TimeConditionedMLP: Backbone {
-    let layout: ParameterLayout
-    let features: [Feature]
-    var embeddingChannels: Int { map.channels }
+package struct TimeConditionedMLP: Backbone {
+    package let layout: ParameterLayout
+    package let features: [Feature]
+    package var embeddingChannels: Int { map.channels }
 
     /// The frequencies of the input's waves. The input has unit variance. The slowest wave turns once over all of it,
     /// and the fastest turns a quarter over a fifth of its standard deviation.
@@ -22,7 +22,7 @@ struct TimeConditionedMLP: Backbone {
     private let channels: Int
     private let resolution: Int
     private let imageChannels: Int
-    private let frequencies: [Float]
+    package let frequencies: [Float]
     private let single: SingleValues?
     private let hasConditions: Bool
     private let map: EmbeddingMap
@@ -78,7 +78,7 @@ struct TimeConditionedMLP: Backbone {
         }
     }
 
-    init(_ configuration: NetworkConfiguration) {
+    package init(_ configuration: NetworkConfiguration) {
         var layout = ParameterLayout()
         channels = configuration.channels
         features = [Feature(channels: channels, resolution: 1)]
@@ -105,7 +105,7 @@ struct TimeConditionedMLP: Backbone {
         self.layout = layout
     }
 
-    func callAsFunction(
+    package func callAsFunction(
         _ x: Variable, _ embedding: Embedding, features wanted: [Feature], wantsOutput: Bool, _ weights: BoundWeights
     ) -> [Variable] {
         let count = x.shape[0]
@@ -120,51 +120,20 @@ struct TimeConditionedMLP: Backbone {
         return found + [reshape(result, Shape(count, resolution, resolution, imageChannels))]
     }
 
-    func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
+    package func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         // In a sampler's calls, one row serves all examples. A device has one program for all noise levels.
         let isShared = weights.weights.device == nil && noiseLevels.allSatisfy { $0 == noiseLevels[0] }
         let waves = slowWaves(isShared ? [noiseLevels[0]] : noiseLevels, channels: channels)
         return Embedding(silu(hasConditions ? map(waves, condition, weights) : map.noise(waves, weights)))
     }
 
-    /// The network's output for an array as operations that other programs do. All examples have the same noise level.
-    /// `conditions` are their numbers; nil if the network knows none.
-    func output(
-        _ x: StudentGraph.Value, noiseLevel: Float, conditions: StudentGraph.Value?, _ weights: NetworkWeights,
-        _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
-        let named = Dictionary(uniqueKeysWithValues: weights.named.map { ($0.name, $0.value) })
-        func layer(_ name: String, _ input: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-            guard let weight = named["model.\(name).weight"] else { preconditionFailure("no layer \(name)") }
-            return graph.linear(input, weight: weight, bias: named["model.\(name).bias"])
-        }
-        var embedding = graph.constant(
-            map.noise(slowWaves([noiseLevel], channels: channels), .frozen(weights)).value.elements)
-        if let conditions {
-            // 1 for every example: the input that marks the numbers as known.
-            let first = graph.part(conditions, 0..<1)
-            let isKnown = graph(.add, graph(.multiply, first, graph.constant(0)), graph.constant(1))
-            embedding = graph(.add, embedding, layer("map_numbers", graph.joined([conditions, isKnown]), &graph))
-        }
-        embedding = graph.silu(embedding)
-        var waves = [x]
-        for frequency in frequencies {
-            let angle = graph(.multiply, x, graph.constant(frequency))
-            waves += [graph(.cosine, angle), graph(.sine, angle)]
-        }
-        var stream = layer("input", graph.joined(waves), &graph)
-        for block in encoder.indices.map({ "enc.block\($0)" }) + decoder.indices.map({ "dec.block\($0)" }) {
-            let hidden = layer(block + ".linear0", graph.silu(stream), &graph)
-            let shifted = graph(.add, hidden, layer(block + ".affine", embedding, &graph))
-            stream = graph(.add, stream, layer(block + ".linear1", graph.silu(shifted), &graph))
-        }
-        let values = layer("output", graph.silu(stream), &graph)
-        guard single != nil else { return values }
-        let slope = graph(.multiply, x, layer("single.slope", embedding, &graph))
-        let step = graph(.logistic, graph(.add, slope, layer("single.shift", embedding, &graph)))
-        let straight = graph(.multiply, x, layer("single.factor", embedding, &graph))
-        return graph(
-            .add, values, graph(.add, straight, graph(.multiply, step, layer("single.height", embedding, &graph))))
+    /// The part of the embedding that does not depend on the conditions.
+    package func noiseEmbedding(_ noiseLevel: Float, _ weights: NetworkWeights) -> [Float] {
+        map.noise(slowWaves([noiseLevel], channels: channels), .frozen(weights)).value.elements
+    }
+
+    package var blockNames: [String] {
+        encoder.indices.map { "enc.block\($0)" } + decoder.indices.map { "dec.block\($0)" }
     }
 }
 

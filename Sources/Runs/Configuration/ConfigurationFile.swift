@@ -76,8 +76,8 @@ extension ConfigurationFile {
     /// The whole configuration as a file that `load` reads back to an equal value, with a comment per key.
     package var yaml: String { yaml(of: Self.schema) }
 
-    /// A file with only these keys.
-    package func yaml(of keys: [ConfigurationKey<Self>]) -> String {
+    /// A file with only these keys. Those without an entry in `comments` have their meaning as a comment.
+    package func yaml(of keys: [ConfigurationKey<Self>], comments: [String: String] = [:]) -> String {
         var lines: [String] = []
         var section = ""
         for key in keys {
@@ -86,7 +86,7 @@ extension ConfigurationFile {
                 section = key.section
                 lines.append("\(section):")
             }
-            lines.append("  \(key.shortName): \(key.write(self))  # \(key.meaning)")
+            lines.append("  \(key.shortName): \(key.write(self))  # \(comments[key.name] ?? key.meaning)")
         }
         return lines.joined(separator: "\n") + "\n"
     }

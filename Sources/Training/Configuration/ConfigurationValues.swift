@@ -5,6 +5,7 @@ import DMDKernels
 import DMDModels
 package import DMDRuns
 import DMDTensors
+import DMDTransforms
 package import Yams
 
 extension NetworkConfiguration.NetworkType: ConfigurationValue {
@@ -187,12 +188,6 @@ extension GANWeight: ConfigurationValue {
     package var yaml: String { number?.yaml ?? "auto" }
 }
 
-extension ConfigurationRule where Value == GANWeight {
-    static var weight: Self {
-        Self("at least 0") { $0.number ?? 0 >= 0 ? nil : "\($0.yaml) is negative" }
-    }
-}
-
 extension DataConfiguration.Source: ConfigurationValue {
     package static var kind: String { "digits, mixture2d, showers or the path of a data file" }
 
@@ -261,15 +256,6 @@ extension EvaluationConfiguration.StudentWeights: ConfigurationValue {
         case .best: "best"
         case .raw: "raw"
         case .furtherAverage(let decay): decay.yaml
-        }
-    }
-}
-
-extension ConfigurationRule where Value == UpdateRatio {
-    static var ratio: Self {
-        Self("1 to \(RunProgress.maximumRatio)") {
-            (1...RunProgress.maximumRatio).contains($0.first)
-                ? nil : "\($0.yaml) is outside 1 to \(RunProgress.maximumRatio)"
         }
     }
 }

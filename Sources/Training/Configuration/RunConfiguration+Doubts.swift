@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDPublished
 import Foundation
 
 extension RunConfiguration {

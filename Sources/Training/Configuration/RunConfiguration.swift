@@ -4,12 +4,13 @@ package import DMDDiffusion
 import DMDFiles
 package import DMDModels
 package import DMDRuns
+package import DMDTransforms
 
 /// Everything a run depends on; one property per section of the configuration file.
 ///
 /// `RunConfiguration+Schema.swift` maps keys to properties and says which values a key may have.
 /// `RunConfiguration+Relations.swift` says which values fit together. Both include the keys of ``RunSettings``.
-package struct RunConfiguration: ConfigurationFile {
+package struct RunConfiguration: Sendable, Equatable {
     /// The sections that the supervising programs read too.
     package var settings: RunSettings
 
@@ -43,7 +44,7 @@ package struct RunConfiguration: ConfigurationFile {
     package init(name: String) { settings = RunSettings(name: name) }
 
     /// `data.autoencoder`; empty if it is that of the teacher's folder, which may move during the run.
-    var ownAutoencoder: String {
+    package var ownAutoencoder: String {
         get { data.autoencoder == teacher.weights ? "" : data.autoencoder }
         set { data.autoencoder = newValue }
     }
@@ -88,7 +89,7 @@ package struct DataConfiguration: Sendable, Equatable {
         case file(path: String)
 
         /// True for data that come with the programs.
-        var isBuiltIn: Bool {
+        package var isBuiltIn: Bool {
             switch self {
             case .digits, .mixture2d, .showers: true
             case .file: false
@@ -132,23 +133,4 @@ package struct DataConfiguration: Sendable, Equatable {
     /// The detector whose cells the values are: `photons`, `electrons` or `par04`, which are built in, or the path of its
     /// description. Empty: none.
     package var calorimeter = ""
-}
-
-extension RunConfiguration {
-    /// Changed defaults, and those of new keys if runs of earlier versions worked differently. A run keeps the defaults
-    /// that it began with.
-    ///
-    /// If you change a default, enter the old value here, with the last version that had it. ``DefaultsVersion`` lists the
-    /// versions.
-    package static let formerDefaults: [FormerDefault<Self>] = [
-        FormerDefault("distil.criticKnowsCall", upTo: 1, "false"),
-        FormerDefault("distil.earlierCallLevels", upTo: 1, "all"),
-        FormerDefault("distil.pairHeunSteps", upTo: 1) { $0.evaluate.teacherHeunSteps.yaml },
-        FormerDefault("distil.studentLearningRate", upTo: 2, "4e-4"),
-        FormerDefault("distil.criticLearningRate", upTo: 2, "8e-4"),
-        FormerDefault("data.examples", upTo: 3, "first"),
-        FormerDefault("data.transform", upTo: 4, "linear"),
-        FormerDefault("coordinator.setbacks", upTo: 4, "0"),
-        FormerDefault("precision.flushesSubnormals", upTo: 4, "false"),
-    ]
 }

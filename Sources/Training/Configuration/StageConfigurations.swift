@@ -1,6 +1,6 @@
 package import DMDDiffusion
 package import DMDKernels
-package import DMDModels
+package import DMDPublished
 package import DMDTensors
 import Foundation
 

@@ -10,10 +10,10 @@ package struct StagePlan: Sendable, Equatable {
     /// The stages of a run. If `last` is given, the run ends with it.
     ///
     /// A probe (`run.stopAfter`) trains, but evaluates nothing.
-    package init(_ configuration: RunConfiguration, upTo last: RunStage? = nil) {
+    package init(_ kind: any DataKind, upTo last: RunStage? = nil) {
+        let configuration = kind.configuration
         let isProbe = configuration.run.stopAfter > 0
         let regresses = configuration.distil.regressionWeight > 0
-        let kind = configuration.kind
         let judges = !isProbe && kind.hasClassifier
         let needsClassifier = judges || regresses && configuration.distil.regressionDistance == .features
         var stages: [RunStage] = kind.isPrepared ? [.prepare] : []

@@ -1,6 +1,6 @@
 package import DMDCoordination
 package import DMDFiles
-package import DMDModels
+package import DMDPublished
 
 /// Why the teacher that `teacher.weights` names cannot be used.
 package enum TeacherFileError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {

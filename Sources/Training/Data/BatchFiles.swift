@@ -140,7 +140,7 @@ package struct BatchFiles: Sendable {
     }
 
     /// True if a file matches its hash and this origin.
-    func isIntact(_ file: Int) -> Bool { (try? read(file, shape: nil)) != nil }
+    package func isIntact(_ file: Int) -> Bool { (try? read(file, shape: nil)) != nil }
 
     /// Removes the files with such metadata, and returns their number.
     package func removeFiles(where isOutdated: ([String: String]) -> Bool) throws(CheckpointError) -> Int {

@@ -13,18 +13,19 @@ package struct DataBytes: Sendable, Equatable {
     package init(kept: Int = 0, preparing: Int = 0) { (self.kept, self.preparing) = (kept, preparing) }
 }
 
-extension RunConfiguration {
-    /// That of `examples`, which the run's kind of data has opened. Prepared pictures stay in their files.
+extension DataKind {
+    /// That of the `examples` that ``open()`` returned, with the verdict on them.
     package func dataBytes(of examples: any ExampleSource) -> DataBytes {
-        var bytes =
-            (kind as? ArrayKind)?.bytes(of: examples) ?? DataBytes(kept: kind.isPrepared ? 0 : examples.memoryByteCount)
-        if StagePlan(self).contains(.evaluate) { bytes.judging = try? kind.judgingPlan(of: examples) }
+        var bytes = bytes(of: examples)
+        if StagePlan(self).contains(.evaluate) { bytes.judging = try? judgingPlan(of: examples) }
         return bytes
     }
+}
 
+extension RunConfiguration {
     /// False for runs of versions up to 0e29875, which keep the sizes of their samples and files however large an example is.
-    var boundsDataInMemory: Bool { run.defaults > 5 }
+    package var boundsDataInMemory: Bool { run.defaults > 5 }
 
     /// The most examples of `width` numbers that a rank reads at once for statistics: 600 MB in float64, but at least 16.
-    func mostSampledExamples(width: Int) -> Int { boundsDataInMemory ? max(16, 75_000_000 / width) : .max }
+    package func mostSampledExamples(width: Int) -> Int { boundsDataInMemory ? max(16, 75_000_000 / width) : .max }
 }

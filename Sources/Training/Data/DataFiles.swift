@@ -100,10 +100,11 @@ extension RunConfiguration {
         try DataFiles(at: dataPaths).write(to: record)
     }
 
-    package func unchangedFiles(since earlier: Self) throws(RunFolderError) -> Set<String> {
+    /// The keys whose data are those that the run began with. Throws if a file has changed.
+    package func unchangedData(since earlier: Self) throws(RunFolderError) -> Set<String> {
         let layout = RunFolderLayout(run.folder)
         let recorded = DataFiles(recordedAt: layout.dataFiles)
-        var unchanged = keysOfCopies
+        var unchanged = Set<String>()
         for (key, path) in dataPaths where earlier.dataPaths[key] != nil {
             if let recorded, recorded.files[key] != nil {
                 let (changed, areFound) = recorded.comparison(key, at: path)

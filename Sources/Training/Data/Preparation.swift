@@ -2,6 +2,8 @@ package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDModels
+package import DMDPublished
 import DMDTensors
 
 /// The conversion of a run's data before it trains: pictures become small squares or latents, arrays are transformed,
@@ -11,6 +13,10 @@ package struct Preparation {
     package struct Part {
         package let files: BatchFiles
         package let make: (_ range: Range<Int>, _ warn: (String) -> Void) throws -> BatchFiles.Batch
+
+        package init(files: BatchFiles, make: @escaping (Range<Int>, (String) -> Void) throws -> BatchFiles.Batch) {
+            (self.files, self.make) = (files, make)
+        }
     }
 
     package let parts: [Part]
@@ -29,12 +35,12 @@ package struct Preparation {
     }
 }
 
-extension RunConfiguration {
+extension DataKind {
     /// Opens what the networks learn, for tools that are not part of the run.
     ///
     /// Throws: `UnpreparedData` if the run has not prepared its data yet, and the errors of ``DataKind/open()``.
     package func openPreparedData() throws -> any ExampleSource {
-        let preparation = try kind.preparation(of: kind.open())
+        let preparation = try preparation(of: open())
         for part in preparation.parts {
             guard try part.files.missing(damaged: { _ in }).isEmpty else { throw UnpreparedData() }
         }
@@ -48,5 +54,18 @@ package struct UnpreparedData: ErrorWithExitStatus, Sendable, CustomStringConver
 
     package var description: String {
         "the run has not prepared the data yet: dmd2 run CONFIG --until prepare does it"
+    }
+}
+
+extension RunConfiguration {
+    /// The autoencoder; nil if the networks learn the pictures themselves.
+    package func loadAutoencoder() throws -> (any Autoencoder)? {
+        data.autoencoder.isEmpty ? nil : try openAutoencoder(data.autoencoder)
+    }
+
+    /// Opens the captions that the student learns. Returns nil if they are those of the data.
+    package func openPrompts() throws(DatasetError) -> PromptList? {
+        distil.prompts.isEmpty
+            ? nil : try PromptList(path: distil.prompts, side: network.resolution, channels: network.imageChannels)
     }
 }

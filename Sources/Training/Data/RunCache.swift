@@ -4,16 +4,16 @@ import DMDRuns
 import Foundation
 
 /// Small results that take a pass over much data. A run keeps them for its next launches, and makes missing or damaged ones again.
-struct RunCache {
+package struct RunCache {
     private let folder: String
 
-    init(_ configuration: RunConfiguration) { folder = RunFolderLayout(configuration.run.folder).cache }
+    package init(_ configuration: RunConfiguration) { folder = RunFolderLayout(configuration.run.folder).cache }
 
     /// Nothing is kept before this, so a command that only looks at a run leaves no files.
     func create() { try? DurableFolder.create(folder) }
 
     /// `key` names all that the bytes depend on.
-    subscript(key: String) -> [UInt8]? {
+    package subscript(key: String) -> [UInt8]? {
         get {
             guard let file = FileManager.default.contents(atPath: path(key)) else { return nil }
             let bytes = [UInt8](file.dropFirst(4))
@@ -25,7 +25,7 @@ struct RunCache {
         }
     }
 
-    func bytes(_ key: String, make: () throws -> [UInt8]) rethrows -> [UInt8] {
+    package func bytes(_ key: String, make: () throws -> [UInt8]) rethrows -> [UInt8] {
         if let kept = self[key] { return kept }
         let made = try make()
         self[key] = made
@@ -33,7 +33,7 @@ struct RunCache {
     }
 
     /// The hash of `what`, which is read from the file at `path` or from those below it. It holds until one of them changes.
-    func sha256(of what: String, at path: String, hash: () throws -> String) rethrows -> String {
+    package func sha256(of what: String, at path: String, hash: () throws -> String) rethrows -> String {
         let place = URL(filePath: path).resolvingSymlinksInPath().path
         let files =
             [place] + ((try? FileManager.default.subpathsOfDirectory(atPath: place)) ?? []).map { "\(place)/\($0)" }

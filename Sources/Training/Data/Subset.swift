@@ -1,17 +1,17 @@
 /// Some of the numbers below a limit, in ascending order, in two bits for each. A table can have too many rows for an array of them.
-struct Subset: RandomAccessCollection, Sendable {
+package struct Subset: RandomAccessCollection, Sendable {
     private let words: [UInt64]
     /// The members before each word.
     private var before: [Int] = []
-    let startIndex = 0
-    private(set) var endIndex = 0
+    package let startIndex = 0
+    package private(set) var endIndex = 0
 
     /// A bit for each number below the limit, in whole words.
-    static func bitmap(of members: [Int], below limit: Int) -> [UInt8] {
+    package static func bitmap(of members: [Int], below limit: Int) -> [UInt8] {
         members.reduce(into: [UInt8](repeating: 0, count: (limit + 63) / 64 * 8)) { $0[$1 / 8] |= 1 << ($1 % 8) }
     }
 
-    init(bitmap: [UInt8]) {
+    package init(bitmap: [UInt8]) {
         words = bitmap.withUnsafeBytes { Array($0.bindMemory(to: UInt64.self)) }
         before.reserveCapacity(words.count)
         for word in words {
@@ -20,7 +20,7 @@ struct Subset: RandomAccessCollection, Sendable {
         }
     }
 
-    subscript(position: Int) -> Int {
+    package subscript(position: Int) -> Int {
         precondition(indices.contains(position), "Subset: member \(position) of \(count)")
         var (low, high) = (0, words.count)
         while high - low > 1 {

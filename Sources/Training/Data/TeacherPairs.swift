@@ -2,6 +2,7 @@ import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDPublished
 import DMDRuns
 package import DMDTensors
 

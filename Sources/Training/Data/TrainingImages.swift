@@ -1,5 +1,6 @@
 package import DMDDatasets
 package import DMDDiffusion
+import DMDFiles
 package import DMDTensors
 import Foundation
 import Synchronization
@@ -135,5 +136,14 @@ final class BatchesAhead: Sendable {
             isReading.wait()
             return try result?.get()
         }
+    }
+}
+
+extension ExampleSource {
+    /// SHA-256 of all captions in their order, as hexadecimal digits.
+    package var captionsSHA256: String {
+        var hasher = SHA256Hasher()
+        for caption in captions { Array((caption + "\n").utf8).withUnsafeBytes { hasher.update($0) } }
+        return hasher.finish()
     }
 }

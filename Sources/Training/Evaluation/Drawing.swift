@@ -4,7 +4,7 @@ import DMDRuns
 import DMDTensors
 
 /// The samples of one generator for a condition. A rank keeps its first batches, because several tests read them.
-final class Drawing {
+package final class Drawing {
     /// `teacher` or `student`.
     let role: String
     let networkCalls: Int

@@ -6,7 +6,7 @@ import DMDEvaluation
 import DMDFiles
 import DMDModels
 package import DMDRuns
-import DMDTensors
+package import DMDTensors
 import Foundation
 
 /// The two networks that the evaluation compares. For an image, the teacher needs many network calls, and the student
@@ -44,9 +44,10 @@ package final class EvaluationStage {
     /// What the networks have learnt.
     package let images: TrainingImages
     /// The run's classifier; nil if it has none.
-    let judge: Judge?
+    package let judge: Judge?
+    private let configurationYAML: String
     package let samples: SampleWriter
-    let ranks: SharedWork
+    package let ranks: SharedWork
 
     private let configuration: RunConfiguration
     private let control: any ControlLink
@@ -57,11 +58,11 @@ package final class EvaluationStage {
     private static let name = RunStage.evaluate.rawValue
 
     init(
-        _ kind: any DataKind, _ generators: GeneratorPair, images: TrainingImages, judge: Judge?, ranks: SharedWork,
+        _ job: Job, _ generators: GeneratorPair, images: TrainingImages, judge: Judge?, ranks: SharedWork,
         control: any ControlLink, place: (index: Int, count: Int)
     ) {
         (self.generators, self.images, self.judge, self.ranks) = (generators, images, judge, ranks)
-        (samples, configuration) = (SampleWriter(kind: kind), kind.configuration)
+        (samples, configuration, configurationYAML) = (SampleWriter(kind: job.kind), job.kind.configuration, job.yaml)
         (self.control, self.place) = (control, place)
     }
 
@@ -106,7 +107,7 @@ package final class EvaluationStage {
     }
 
     /// The `width` numbers by which `describe` describes each of the first `count` samples. Collective.
-    func rows(
+    package func rows(
         of drawings: (teacher: Drawing, student: Drawing), count: Int, width: Int,
         describe: (Tensor) -> [Float] = \.elements
     ) throws -> (teacher: [Float], student: [Float]) {
@@ -137,7 +138,7 @@ package final class EvaluationStage {
     }
 
     /// The same for a result with a verdict, which is nil if there were too few examples. `illustrate` adds to the report.
-    func finish(
+    package func finish(
         _ result: any EvaluationResult, verdict: Judgement?, hasCategories: Bool = false,
         illustrate: (inout ReportContents) throws -> Void
     ) throws {
@@ -175,7 +176,7 @@ package final class EvaluationStage {
 
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It
     /// measures nothing. Collective.
-    func compareDrawings() throws {
+    package func compareDrawings() throws {
         guard let sheet = try samples.kind.sampleSheet(of: images.source) else { return }
         try begin(examples: 2 * sheet.rows.count)
         let pictures = try draw(sheet)
@@ -187,7 +188,7 @@ package final class EvaluationStage {
 
     /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results. Collective; only
     /// rank 0 gets them.
-    func draw(_ sheet: SampleSheet) throws -> [ReportContents.Grid] {
+    package func draw(_ sheet: SampleSheet) throws -> [ReportContents.Grid] {
         let batch = configuration.evaluate.batch
         let teacher = try samples.pictures(sheet, batch: batch, ranks, generators.teacherImages).get()
         let student = try samples.pictures(sheet, batch: batch, ranks, generators.studentImages).get()
@@ -216,7 +217,7 @@ package final class EvaluationStage {
         var contents = try ReportContents(
             title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name, result: result,
             stages: StageTimes.seconds(try journal.runEvents()).map { .init(name: $0.stage, wallSeconds: $0.seconds) },
-            curves: ReportCurves.curves(journal), grids: [], configuration: configuration.yaml,
+            curves: ReportCurves.curves(journal), grids: [], configuration: configurationYAML,
             facts: [
                 .init(label: "Version", value: "dmd2 \(Version.current)"),
                 .init(label: "Student's weights", value: configuration.evaluate.student.yaml),

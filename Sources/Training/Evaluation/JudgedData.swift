@@ -1,11 +1,12 @@
-import DMDDiffusion
-import DMDEvaluation
-import DMDModels
-import DMDTensors
+package import DMDDiffusion
+package import DMDEvaluation
+package import DMDModels
+import DMDPublished
+package import DMDTensors
 
 /// The real examples with which a verdict compares samples. Each has a *place*, from 0, and the sample of this place has its
 /// conditions. An *index* is the number of an example in the data.
-protocol JudgedData {
+package protocol JudgedData {
     var examiner: Examiner { get }
     /// The index of the example in each place.
     var indices: [Int] { get }
@@ -35,7 +36,7 @@ extension GridLayout {
 
 extension Examiner {
     /// The examiner that looks at pictures and maps through the ResNet too.
-    init(names: [String], shape: ExampleShape?, sample: [Example]) throws {
+    package init(names: [String], shape: ExampleShape?, sample: [Example]) throws {
         let network = shape?.gridSizes.count == 2 ? try ResNet18() : nil
         self.init(
             names: names, grid: shape.flatMap { GridLayout($0) }, sample: sample,

@@ -35,7 +35,8 @@ package struct Judgement: Codable, Sendable, Equatable {
     }
 
     /// Takes over the findings of certificates on `count` examples, which then follow the verdicts.
-    mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int) {
+    package mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int)
+    {
         func opinion(_ separability: Certificate.Separability?) -> [Verdict.Opinion] {
             separability.map { [.init(judge: "network on observables", auc: $0.auc, examples: count / 2)] } ?? []
         }

@@ -1,18 +1,18 @@
 import DMDDatasets
-import DMDDiffusion
-import DMDEvaluation
+package import DMDDiffusion
+package import DMDEvaluation
 import DMDFiles
 import DMDModels
 import DMDRuns
 import DMDTensors
 
 /// Takes the samples of student and teacher before the judges. All of it is collective, and all ranks get the same results.
-final class Judging {
-    let drawings: (teacher: Drawing, student: Drawing)
+package final class Judging {
+    package let drawings: (teacher: Drawing, student: Drawing)
     /// The evidence of each place.
-    private(set) var real: [Evidence] = [], teacher: [Evidence] = [], student: [Evidence] = []
+    package private(set) var real: [Evidence] = [], teacher: [Evidence] = [], student: [Evidence] = []
     /// Some of the student's samples and their nearest training examples, once ``copies()`` has searched.
-    private(set) var neighbours: [(sample: [Double], original: [Double])] = []
+    package private(set) var neighbours: [(sample: [Double], original: [Double])] = []
 
     private let stage: EvaluationStage, data: any JudgedData
     /// The time in which an example gets from the networks' numbers to those of the data.
@@ -23,7 +23,7 @@ final class Judging {
     private var places: [Int] { Array(data.indices.indices) }
 
     /// Begins the stage, and draws. `condition` begins with that of the data's places, and may go on for the kind's own figures.
-    init(_ stage: EvaluationStage, _ data: any JudgedData, condition: Condition) throws {
+    package init(_ stage: EvaluationStage, _ data: any JudgedData, condition: Condition) throws {
         (self.stage, self.data, drawings) = (stage, data, stage.drawings(condition))
         let (count, fewer) = (data.indices.count, JudgingPlan.comparedCount(of: data.indices.count))
         try stage.begin(examples: 3 * count + 2 * condition.count + configuration.fewStepSamplers.count * fewer)
@@ -75,7 +75,7 @@ final class Judging {
     }
 
     /// Nil if there are too few examples.
-    func judgement(copies: (teacher: Copies, student: Copies)?) throws -> Judgement? {
+    package func judgement(copies: (teacher: Copies, student: Copies)?) throws -> Judgement? {
         let order = order
         guard real.count >= Trial.fewestExamples, !order.tested.isEmpty else { return nil }
         let fewer = JudgingPlan.comparedCount(of: real.count)
@@ -126,7 +126,7 @@ final class Judging {
     // MARK: - Copies
 
     /// Looks for training examples among up to 1,000 samples of each generator. Nil if the data have a single example.
-    func copies() throws -> (teacher: Copies, student: Copies)? {
+    package func copies() throws -> (teacher: Copies, student: Copies)? {
         let (width, (searched, others)) = (stage.images.source.elementCount, data.originals)
         let count = JudgingPlan.searchedCount(of: real.count, width: width)
         guard !searched.isEmpty, !others.isEmpty else { return nil }

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDEvaluation
-import DMDModels
+package import DMDModels
+import DMDPublished
 import DMDTensors
 
 /// How much work a verdict is. Rules and forecasts read it before a run.
@@ -17,7 +18,7 @@ package struct JudgingPlan: Sendable, Equatable {
     /// `shape` is nil for rows. `width` counts the numbers of an example, and each class of a column.
     ///
     /// The times are those of a slow core, a Xeon at 2 GHz.
-    init(_ configuration: RunConfiguration, shape: ExampleShape?, width: Int, mostExamples: Int) {
+    package init(_ configuration: RunConfiguration, shape: ExampleShape?, width: Int, mostExamples: Int) {
         let grid = shape.flatMap { GridLayout($0) }
         let pixels = grid?.sizes.count == 2 ? grid?.pictureSides.reduce(1, *) ?? 0 : 0
         evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)

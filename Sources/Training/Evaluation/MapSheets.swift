@@ -1,23 +1,23 @@
 import DMDDatasets
 import DMDEvaluation
-import DMDFiles
-import DMDModels
-import DMDRuns
+package import DMDFiles
+package import DMDModels
+package import DMDRuns
 
 /// Shows maps and volumes as pictures. Three channels are colours, others get a row each. A volume is averaged over its second axis.
-struct MapSheets {
+package struct MapSheets {
     private let grid: GridLayout
     /// From the values of each shown channel to -1...1.
     private var shades: [(Double) -> Float] = []
     /// Says how to read the shades; empty for pictures.
-    private(set) var note = ""
+    package private(set) var note = ""
 
     private var isColoured: Bool { grid.channels.count == 3 }
     private var sides: (height: Int, width: Int) { (grid.block[0], grid.block[grid.sizes.count > 2 ? 2 : 1]) }
-    var columns: Int { min(8, max(1, 320 / sides.width)) }
+    package var columns: Int { min(8, max(1, 320 / sides.width)) }
 
     /// Black and white are the extremes of the `real` examples. Nil for rows and series.
-    init?(_ shape: ExampleShape, real: [[Double]]) {
+    package init?(_ shape: ExampleShape, real: [[Double]]) {
         guard let grid = GridLayout(shape), grid.sizes.count > 1 else { return nil }
         self.grid = grid
         let channels = grid.channels.indices.prefix(4).map { channel in real.flatMap { plane(of: $0, channel) } }
@@ -43,7 +43,7 @@ struct MapSheets {
     }
 
     /// Pictures `[side, side, 1 or 3]` in -1...1, as they are.
-    init?(pictures shape: ExampleShape) {
+    package init?(pictures shape: ExampleShape) {
         guard let grid = GridLayout(shape) else { return nil }
         (self.grid, shades) = (grid, grid.channels.map { _ in { Float($0) } })
     }
@@ -58,7 +58,7 @@ struct MapSheets {
     }
 
     /// The first examples, in three rows.
-    func sheet(_ examples: [[Double]]) -> Raster {
+    package func sheet(_ examples: [[Double]]) -> Raster {
         raster(
             stride(from: 0, to: min(examples.count, 3 * columns), by: columns).map {
                 Array(examples[$0...].prefix(columns))
@@ -66,7 +66,7 @@ struct MapSheets {
     }
 
     /// Writes the sheet of samples above their nearest training examples, if there are any.
-    func write(_ neighbours: [(sample: [Double], original: [Double])], with writer: SampleWriter) throws
+    package func write(_ neighbours: [(sample: [Double], original: [Double])], with writer: SampleWriter) throws
         -> [ReportContents.Grid]
     {
         guard !neighbours.isEmpty else { return [] }

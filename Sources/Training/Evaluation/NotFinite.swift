@@ -5,10 +5,10 @@ package struct NotFinite: ErrorWithExitStatus, Sendable, CustomStringConvertible
     package let description: String
     package var exitStatus: ExitStatus { .badData }
 
-    init(_ place: String, cure: String) { description = "\(place) is not finite; \(cure)" }
+    package init(_ place: String, cure: String) { description = "\(place) is not finite; \(cure)" }
 
     /// Throws if one of a generator's `count` examples has such a number. They lie one after the other, from number `first` on.
-    static func check(_ numbers: [Float], count: Int, first: Int = 0, of generator: String) throws(NotFinite) {
+    package static func check(_ numbers: [Float], count: Int, first: Int = 0, of generator: String) throws(NotFinite) {
         guard let place = numbers.firstIndex(where: { !$0.isFinite }) else { return }
         let (example, number) = place.quotientAndRemainder(dividingBy: numbers.count / count)
         throw NotFinite(

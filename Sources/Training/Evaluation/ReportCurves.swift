@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDEvaluation
+import DMDPublished
 import DMDRuns
 
 /// The curves of the report, made from the metrics in the journal.

@@ -1,6 +1,6 @@
 import DMDCommunication
 import DMDCoordination
-import DMDDatasets
+package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
 import DMDModels
@@ -21,10 +21,10 @@ package struct SampleSheet {
         (condition, rows, self.rowCount, self.columns) = (Condition(labels: labels), labels, rowCount, columns)
     }
 
-    static let captionColumns = 8
+    package static let captionColumns = 8
 
     /// Pictures for captions that are spread over all examples.
-    init(captionsOf examples: any ExampleSource, rowCount: Int, columns: Int) throws(DatasetError) {
+    package init(captionsOf examples: any ExampleSource, rowCount: Int, columns: Int) throws(DatasetError) {
         rows = (0..<rowCount * columns).map { $0 / columns }
         (self.rowCount, self.columns) = (rowCount, columns)
         condition = try examples.examples((0..<examples.count).spread(count: rows.count)).batch.condition

@@ -3,18 +3,18 @@ import DMDDiffusion
 import DMDModels
 import DMDRuns
 import DMDTensors
-import Logging
+package import Logging
 
 /// Work that the ranks of a run do in turns: each batch is made by one of them. Afterwards all have the results, which do
 /// not depend on the number of ranks.
-struct SharedWork {
+package struct SharedWork {
     let configuration: RunConfiguration
     let communicator: any Communicator
-    let logger: Logger
+    package let logger: Logger
 
     /// Returns `count` rows of `width` values, the same on all ranks. `report` is called for every batch, also for those
     /// that other ranks make. Collective.
-    func rows(
+    package func rows(
         _ count: Int, width: Int, batch: Int? = nil, report: (_ batch: Int, _ images: Int) -> Void = { _, _ in },
         make: (Range<Int>) throws -> [Float]
     ) throws -> [Float] {
@@ -33,18 +33,18 @@ struct SharedWork {
     }
 
     /// A result that one rank has computed.
-    struct Test<Outcome: Codable> {
+    package struct Test<Outcome: Codable> {
         fileprivate let communicator: any Communicator, rank: Int
         fileprivate let outcome: Outcome?
 
         /// The result, on all ranks. Collective.
-        func get() throws -> Outcome {
+        package func get() throws -> Outcome {
             try communicator.broadcast(value: outcome.map { [$0] } ?? [], from: rank)[0]
         }
     }
 
     /// Computes a result on the rank whose `turn` it is, while the others go on. So begin all tests before you get one.
-    func test<Outcome>(_ turn: Int, _ compute: () throws -> Outcome) rethrows -> Test<Outcome> {
+    package func test<Outcome>(_ turn: Int, _ compute: () throws -> Outcome) rethrows -> Test<Outcome> {
         let rank = turn % communicator.size
         return Test(communicator: communicator, rank: rank, outcome: rank == communicator.rank ? try compute() : nil)
     }

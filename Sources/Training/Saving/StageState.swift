@@ -1,5 +1,5 @@
 import DMDCommunication
-import DMDFiles
+package import DMDFiles
 import DMDTensors
 import Foundation
 
@@ -12,7 +12,7 @@ typealias ReadableCheckpoint = (checkpoint: Checkpoint, folder: String, readers:
 ///
 /// Tensors are named ROLE.NAME, ROLE.average.NAME, ROLE.moment1.NAME and ROLE.moment2.NAME, and ROLE.best.NAME. Those of a further average
 /// are named ROLE.average-DECAY.NAME. Nothing depends on the number of ranks.
-struct StageState {
+package struct StageState {
     private let stage: any TrainingStage
     var networks: [TrainedNetwork] { stage.networks }
 
@@ -53,7 +53,7 @@ struct StageState {
 
     /// The tensors of one set of a network's weights in a checkpoint: their names there and in the network, in
     /// alphabetical order.
-    static func names(
+    package static func names(
         in manifest: Manifest, role: String, _ values: ExportedValues
     ) -> [(stored: String, name: String)] {
         let part =
@@ -265,4 +265,26 @@ struct FileReaders {
     }
 
     private var rejected: Set<String> = []
+}
+
+/// One of the sets of weights that a run keeps for a network.
+package enum ExportedValues: Sendable, Equatable {
+    /// What the optimiser changes.
+    case raw
+    /// Its moving average.
+    case average
+    /// The average that was nearest to held-out data.
+    case best
+    /// Another moving average, of `distil.emaFurtherDecays`.
+    case furtherAverage(decay: Double)
+
+    /// `raw`, `average`, `average-0.999`.
+    package var name: String {
+        switch self {
+        case .raw: "raw"
+        case .best: "best"
+        case .average: "average"
+        case .furtherAverage(let decay): "average-\(decay)"
+        }
+    }
 }

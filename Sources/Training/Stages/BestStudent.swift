@@ -9,7 +9,7 @@ import DMDTensors
 ///
 /// The measure is the energy distance between their observables. It is too noisy to rank good students, and these improve in ways
 /// that it misses. So the later student is kept, unless it is clearly further from the data than the nearest so far.
-final class BestStudent {
+package final class BestStudent {
     /// The metric of the distance.
     static let metric = "held_out_distance"
 
@@ -30,7 +30,7 @@ final class BestStudent {
     }
 
     /// The training examples that students are compared with. Half are left for the verdict, in case that none are held out.
-    static func choosingExamples(of images: TrainingImages, _ settings: RunConfiguration) -> [Int] {
+    package static func choosingExamples(of images: TrainingImages, _ settings: RunConfiguration) -> [Int] {
         guard settings.distil.keepsBest else { return [] }
         return images.indices(0..<min(sampleCount(images, settings), max(2, images.count / 2)))
     }
@@ -41,13 +41,15 @@ final class BestStudent {
     }
 
     /// Create it once `stage` has the state that it goes on from. `learnt` are the training examples; `observables` give the units.
-    init(of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingImages, ranks: SharedWork) throws
-    {
+    init(
+        of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingImages, _ kind: any DataKind,
+        ranks: SharedWork
+    ) throws {
         let (settings, count) = (ranks.configuration, Self.sampleCount(learnt, ranks.configuration))
         var (images, chosen) = (learnt, Self.choosingExamples(of: learnt, settings))
         if Self.choosesByTestedExamples(settings) {
             images = TrainingImages(
-                try settings.kind.heldOut(beside: learnt.source) ?? learnt.source, seed: settings.run.seed)
+                try kind.heldOut(beside: learnt.source) ?? learnt.source, seed: settings.run.seed)
             chosen = images.indices(0..<min(count, images.count))
         }
         let (examples, known) = try images.gather(chosen)

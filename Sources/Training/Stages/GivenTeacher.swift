@@ -4,7 +4,9 @@ import DMDFiles
 package import DMDKernels
 import DMDModels
 import DMDONNX
+import DMDPublished
 package import DMDTensors
+import DMDTransforms
 
 // A teacher that was trained elsewhere comes as one safetensors file, which has the network's names and shapes. Or it is an
 // ONNX file, or a published model, whose weights stay in its folder.
@@ -73,6 +75,9 @@ extension RunConfiguration {
         }
     }
 
+    /// Latents do not exist before a run. Their teacher is tried once they do, like other given ones.
+    package var checksConvention: Bool { teacher.isONNX && data.autoencoder.isEmpty }
+
     /// What makes a poor student of a given teacher, though a run can use it. Nil if there is nothing.
     var teacherDoubt: (fact: String, advice: String)? {
         guard teacher.isGiven else { return nil }
@@ -106,4 +111,8 @@ extension RunConfiguration {
             throw .other(path: teacher.weights, sha256: sha256, wanted: teacher.weightsSHA256)
         }
     }
+}
+
+extension TeacherConfiguration {
+    package var isONNX: Bool { weights.lowercased().hasSuffix(".onnx") }
 }

@@ -11,16 +11,18 @@ package import DMDTensors
 /// Makes the stages of a configuration. Runs, calibrations, benchmarks and forecasts all get theirs here, so they cannot differ.
 package struct StageFactory {
     package let denoiser: Denoiser
+    private let kind: any DataKind
     private let configuration: RunConfiguration
     private let precision: PrecisionConfiguration
     private let owner: Owner?
 
     /// The stages of one of `rankCount` ranks. Without a `precision`, it is that of a run of one rank on this processor.
     package init(
-        _ configuration: RunConfiguration, precision: PrecisionConfiguration? = nil, rank: Int = 0,
+        _ kind: any DataKind, precision: PrecisionConfiguration? = nil, rank: Int = 0,
         of rankCount: Int = 1
     ) {
-        (self.configuration, self.precision) = (configuration, precision ?? configuration.precision.onThisProcessor)
+        (self.kind, configuration) = (kind, kind.configuration)
+        self.precision = precision ?? configuration.precision.onThisProcessor
         (denoiser, owner) = (Denoiser(configuration.network), configuration.owner(rank: rank, of: rankCount))
     }
 
@@ -96,7 +98,7 @@ package struct StageFactory {
         let (examples, condition) = try images.sample(mostValues: count * size).batch
         let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(
-            observables ?? configuration.kind.observables(of: images.source, sample: sample), examples: examples,
+            observables ?? kind.observables(of: images.source, sample: sample), examples: examples,
             condition,
             classes: network.labelCount <= Self.mostObservedClasses ? network.labelCount : 0)
     }

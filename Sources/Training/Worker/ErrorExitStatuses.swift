@@ -2,7 +2,7 @@ package import DMDCoordination
 package import DMDDatasets
 package import DMDEvaluation
 package import DMDFiles
-package import DMDModels
+import DMDPublished
 
 extension DatasetError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus {

@@ -125,7 +125,7 @@ extension Worker {
         for (name, value) in figures { metadata[name] = String(value) }
         metadata[Version.metadataKey] = Version.current
         metadata["seed"] = String(configuration.run.seed)
-        metadata["configuration.sha256"] = Array(configuration.canonicalText.utf8)
+        metadata["configuration.sha256"] = Array(job.canonicalText.utf8)
             .withUnsafeBytes { SHA256Hasher.hash(of: $0) }
         return metadata
     }

@@ -19,8 +19,7 @@ extension Worker {
             for note in try kind.notes(on: source) { try lead.notice(note) }
         }
         guard kind.isPrepared else { return source }
-        // That of pictures and texts hashes their encoders.
-        let preparation = try leadFirst(kind is any PictureKind) { try kind.preparation(of: source) }
+        let preparation = try leadFirst(kind.cachesPreparation) { try kind.preparation(of: source) }
         if let lead {
             for note in preparation.notes { try lead.notice(note) }
             try preparation.begin()

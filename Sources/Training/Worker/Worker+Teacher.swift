@@ -3,6 +3,7 @@ import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTensors
 

@@ -17,6 +17,7 @@ package import Logging
 /// microbatches. Their gradients are summed along the tree. Each rank updates the weights that it owns, and
 /// sends them to the others.
 package final class Worker {
+    let job: Job
     let configuration: RunConfiguration
     let communicator: any Communicator
     let control: any ControlLink
@@ -32,17 +33,17 @@ package final class Worker {
     private let endSaveRetry: SaveRetry
     private let plan: StagePlan
     /// What this run does differently from runs on other data.
-    let kind: any DataKind
+    var kind: any DataKind { job.kind }
     private let denoiser: Denoiser
 
     /// `nodeName` is the machine's name in the launch. Nil means its host name.
     package init(
-        _ configuration: RunConfiguration, communicator: any Communicator, control: any ControlLink,
+        _ job: Job, communicator: any Communicator, control: any ControlLink,
         nodeName: String? = nil, printsWeightsHash: Bool,
         upTo last: RunStage? = nil, endSaveRetry: SaveRetry = SaveRetry(), logger: Logger,
         announce: @escaping (String) -> Void
     ) {
-        self.configuration = configuration
+        (self.job, configuration) = (job, job.kind.configuration)
         self.communicator = communicator
         self.control = control
         self.nodeName = nodeName ?? ProcessInfo.processInfo.hostName
@@ -51,8 +52,7 @@ package final class Worker {
         self.logger = logger
         self.announce = announce
         folder = RunFolderLayout(configuration.run.folder)
-        plan = StagePlan(configuration, upTo: last)
-        kind = configuration.kind
+        plan = StagePlan(job.kind, upTo: last)
         denoiser = Denoiser(configuration.network)
     }
 
@@ -74,7 +74,7 @@ package final class Worker {
     private func recordNetwork() throws -> Bool {
         guard let lead else { return true }
         do {
-            try configuration.recordNetwork()
+            try job.recordNetwork()
             return true
         } catch {
             try lead.notice(
@@ -101,7 +101,7 @@ package final class Worker {
         guard plan.names != [RunStage.prepare.rawValue] else { return .finished }
         let images = TrainingImages(examples, seed: seed)
         let precision = try agreedPrecision()
-        let factory = StageFactory(configuration, precision: precision, rank: communicator.rank, of: communicator.size)
+        let factory = StageFactory(kind, precision: precision, rank: communicator.rank, of: communicator.size)
 
         guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
 
@@ -134,7 +134,7 @@ package final class Worker {
                     InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork)
                 })
             if configuration.distil.keepsBest, let observables = distillation.observables {
-                watch.best = try BestStudent(of: distillation, observables, learnt: images, ranks: sharedWork)
+                watch.best = try BestStudent(of: distillation, observables, learnt: images, kind, ranks: sharedWork)
             }
             return watch
         }
@@ -146,7 +146,7 @@ package final class Worker {
                 teacherSampler: configuration.teacherSampler)
             try kind.evaluate(
                 EvaluationStage(
-                    kind, generators, images: images, judge: judge, ranks: sharedWork, control: control,
+                    job, generators, images: images, judge: judge, ranks: sharedWork, control: control,
                     place: (index(of: RunStage.evaluate.rawValue), stageCount)))
         }
         return .finished

@@ -1,9 +1,9 @@
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
+package import DMDForecasts
 import DMDKernels
 import DMDModels
-package import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

@@ -2,8 +2,8 @@ import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 package import DMDKernels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

@@ -1,7 +1,7 @@
 import DMDDiffusion
+import DMDForecasts
 package import DMDKernels
-package import DMDModels
-import DMDRecipe
+package import DMDPublished
 import DMDRuns
 import DMDTensors
 import Glibc

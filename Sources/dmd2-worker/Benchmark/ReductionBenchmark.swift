@@ -1,6 +1,7 @@
 package import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
+import DMDForecasts
 import DMDModels
 import DMDRecipe
 import DMDRuns

@@ -1,4 +1,5 @@
 import DMDDiffusion
+import DMDForecasts
 import DMDKernels
 import DMDModels
 import DMDRecipe

@@ -1,8 +1,9 @@
+import DMDApplications
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining
@@ -38,7 +39,7 @@ package struct Doctor {
         report(NoiseLevelCheck.finding(denoiser.schedule, configuration.distil))
         let weights = examineTeacher(sample, report)
         report(matchingGradient(weights))
-        report(memory(dataBytes: (try? configuration.dataBytes(of: configuration.kind.open())) ?? DataBytes()))
+        report(memory(dataBytes: (try? configuration.kind.dataBytes(of: configuration.kind.open())) ?? DataBytes()))
         report(disk)
         if let nodeDisk { report(nodeDisk) }
     }
@@ -47,7 +48,7 @@ package struct Doctor {
     private func examineData(_ report: (Finding) -> Void) -> LabelledImages? {
         let kind = configuration.kind
         do {
-            let examples = try configuration.openPreparedData()
+            let examples = try configuration.kind.openPreparedData()
             guard examples.hasImages else {
                 report(Finding(.ok, "data", "\(NumberText.count(examples.count)) prompts without pictures"))
                 return nil

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 package import DMDCoordination
 import DMDDiffusion
@@ -90,7 +91,7 @@ package struct GanWeightCalibration {
         let settings = configuration.distil
         guard settings.criticGanWeight > 0 else { throw CalibrationImpossible.untrainedHead }
         guard settings.matchingWeight > 0 else { throw CalibrationImpossible.noMatching }
-        let examples = try configuration.openPrompts() ?? configuration.openPreparedData()
+        let examples = try configuration.openPrompts() ?? configuration.kind.openPreparedData()
         let denoiser = Denoiser(configuration.network)
         let teacher = try StoredTeacher(configuration, denoiser: denoiser)
         let factory = StageFactory(configuration)
@@ -112,7 +113,7 @@ package struct GanWeightCalibration {
                         round: number, mostRounds: Self.mostRounds, weight: weight, step: step, steps: steps))
             }
             rounds.append(round)
-            weight = Rules.rounded(weight * fraction / round.gradient_ratio)
+            weight = (weight * fraction / round.gradient_ratio).readable()
             let wasTried = rounds.contains { $0.gan_weight == weight }
             if isReached(by: round) || wasTried || rounds.count == Self.mostRounds { break }
         }

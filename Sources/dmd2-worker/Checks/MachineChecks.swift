@@ -2,8 +2,8 @@ import DMDCommunication
 import DMDCoordination
 import DMDDevices
 import DMDFiles
+package import DMDForecasts
 import DMDKernels
-package import DMDRecipe
 import DMDRuns
 package import DMDTraining
 import Foundation

@@ -3,9 +3,9 @@ import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDKernels
-import DMDModels
-import DMDRecipe
+import DMDPublished
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -1,6 +1,8 @@
 import ArgumentParser
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
+import DMDForecasts
 import DMDRecipe
 import DMDRuns
 import DMDTraining
@@ -28,7 +30,7 @@ struct CheckCommand: ParsableCommand {
         try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
         let kind = configuration.kind
         let examples = try kind.open()
-        let sizes = try configuration.launchSizes(dataBytes: configuration.dataBytes(of: examples))
+        let sizes = try configuration.launchSizes(dataBytes: configuration.kind.dataBytes(of: examples))
         // A run does not read its pictures again if it has encoded them.
         let latents = RunFolderLayout(configuration.run.folder).latents
         if !FileManager.default.fileExists(atPath: latents) { try kind.tryExamples(examples) }

@@ -1,12 +1,15 @@
 import ArgumentParser
+import DMDApplications
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
 import DMDLibrary
 import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTraining
+import DMDTransforms
 import Foundation
 
 extension ExportedRole: ExpressibleByArgument {}

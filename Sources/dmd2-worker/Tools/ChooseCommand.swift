@@ -35,6 +35,16 @@ struct ChooseCommand: ParsableCommand {
         let givenKeys: [String]?
     }
 
+    /// The record with the fingerprint, which is there for people. No run reads it, so its fields may change.
+    private struct FullRecord: Encodable {
+        let record: Record, fingerprint: Fingerprint?
+
+        func encode(to encoder: any Encoder) throws {
+            try record.encode(to: encoder)
+            try ["fingerprint": fingerprint].encode(to: encoder)
+        }
+    }
+
     private var givenKeys: Set<String> { Recipe.keys(of: overrides.assignments) }
 
     func run() throws { try WorkerAnswer.print(choose) }
@@ -67,7 +77,8 @@ struct ChooseCommand: ParsableCommand {
             secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted())
         try DurableFolder.create(layout.path)
         try AtomicFile.write(recipe.yaml, to: layout.choices)
-        try AtomicFile.write([UInt8](JSONEncoder().encode(record)), to: layout.budget)
+        let json = try JSONEncoder().encode(FullRecord(record: record, fingerprint: recipe.fingerprint))
+        try AtomicFile.write([UInt8](json), to: layout.budget)
         return ChosenRun(configuration: layout.choices, notes: recipe.notes + ["\(layout.choices) has these choices"])
     }
 
@@ -102,13 +113,13 @@ struct ChooseCommand: ParsableCommand {
         }
         let updates =
             record.studentUpdates
-            + Rules.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
+            + Sizes.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
         var longer = ["distil.studentUpdates=\(updates)"]
         let hasOwnRates = !givenKeys.union(record.givenKeys ?? []).isDisjoint(with: [
             "distil.studentLearningRate", "distil.criticLearningRate", "distil.learningRateFactor",
         ])
         let changesLength = updates != recorded.distil.studentUpdates && !givenKeys.contains("distil.studentUpdates")
-        let factor = Rules.learningRateFactor(of: recorded, planned: record.studentUpdates, updates: updates)
+        let factor = Regime(of: recorded).learningRateFactor(planned: record.studentUpdates, updates: updates)
         if changesLength, !hasOwnRates, factor < 1 { longer.append("distil.learningRateFactor=\(factor)") }
         return ChosenRun(configuration: layout.path, overrides: overrides + longer, notes: kept)
     }

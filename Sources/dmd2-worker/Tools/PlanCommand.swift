@@ -1,10 +1,11 @@
 import ArgumentParser
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDKernels
-import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation
@@ -69,7 +70,7 @@ struct PlanCommand: ParsableCommand {
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
         if !wanted.launch.deviceChoice.isOwnKernels {
             StandardError.write("dmd2: compiling the networks, which takes minutes\n")
-            let dataBytes = try? configuration.dataBytes(of: configuration.kind.open())
+            let dataBytes = try? configuration.kind.dataBytes(of: configuration.kind.open())
             guard let forecast = try DeviceForecast(wanted, dataBytes: dataBytes ?? DataBytes()) else { return }
             try format.show(forecast) { text(forecast, of: wanted) }
             let shortage = MemoryShortage(

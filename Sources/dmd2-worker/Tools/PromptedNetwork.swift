@@ -1,11 +1,14 @@
+import DMDApplications
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDLibrary
 import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTensors
 import DMDTraining
+import DMDTransforms
 import Foundation
 
 /// A network that draws captions: a student, or the teacher that it learnt from.

@@ -2,7 +2,7 @@ import ArgumentParser
 import DMDCommunication
 import DMDCoordination
 import DMDFiles
-import DMDRecipe
+import DMDForecasts
 import DMDRuns
 import DMDTraining
 

@@ -1,10 +1,12 @@
 import ArgumentParser
+import DMDApplications
 import DMDCoordination
 import DMDDatasets
 import DMDFiles
 import DMDKernels
 import DMDLibrary
 import DMDModels
+import DMDPublished
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -3,7 +3,7 @@ import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
-import DMDRecipe
+import DMDForecasts
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -2,7 +2,7 @@ import ArgumentParser
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
-import DMDRecipe
+import DMDForecasts
 import DMDRuns
 import DMDTraining
 

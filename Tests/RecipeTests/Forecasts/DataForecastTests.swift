@@ -1,6 +1,7 @@
+import DMDApplications
 import DMDFiles
+import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

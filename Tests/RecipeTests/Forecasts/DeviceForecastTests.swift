@@ -1,7 +1,7 @@
 import DMDDevices
 import DMDDiffusion
+import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining

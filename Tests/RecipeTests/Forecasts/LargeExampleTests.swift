@@ -1,4 +1,6 @@
+import DMDApplications
 import DMDFiles
+import DMDForecasts
 import DMDRecipe
 import DMDRuns
 import DMDTestSupport
@@ -22,7 +24,7 @@ struct LargeExampleTests {
             var run = try RunConfiguration.draft(
                 yaml: "run: {name: wind, defaults: \(version)}", overrides: ["data.source=\(path)"])
             try run.readNamedFiles(continuesRun: false)
-            return TinyRun().configuration.rankBytes(dataBytes: run.dataBytes(of: try run.kind.open()))
+            return TinyRun().configuration.rankBytes(dataBytes: run.kind.dataBytes(of: try run.kind.open()))
         }
         #expect((1_000_000_000..<2_000_000_000).contains(bytes[0]) && bytes[1] > 8_300_000_000, "\(bytes)")
     }

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
@@ -9,6 +10,7 @@ import DMDTrainingTestSupport
 import Foundation
 import Testing
 
+@testable import DMDForecasts
 @testable import DMDRecipe
 
 /// A distillation that trains one more network, at every step.

@@ -1,6 +1,6 @@
 import DMDDiffusion
+import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining

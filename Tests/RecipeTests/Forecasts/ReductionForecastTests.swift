@@ -1,6 +1,6 @@
 import DMDCommunication
 import DMDCoordination
-import DMDRecipe
+import DMDForecasts
 import DMDTensors
 import DMDTraining
 import Testing

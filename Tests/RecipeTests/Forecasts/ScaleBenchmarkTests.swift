@@ -7,6 +7,7 @@ import DMDTensors
 import DMDTraining
 import Testing
 
+@testable import DMDForecasts
 @testable import DMDRecipe
 
 /// A U-Net of 8 million weights on machines of 0.1 TFLOP/s.

@@ -1,9 +1,9 @@
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
+import DMDForecasts
 import DMDKernels
 import DMDModels
-import DMDRecipe
 import DMDTensors
 import DMDTraining
 import DMDTrainingTestSupport

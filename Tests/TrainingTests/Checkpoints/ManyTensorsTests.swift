@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
@@ -80,7 +81,7 @@ struct ManyTensorsTests {
             let loaded = StageState(stage)
             #expect(try stage.weightsHash(communicator) != first.weightsHash(communicator))
             let worker = Worker(
-                configuration, communicator: communicator, control: link, printsWeightsHash: false,
+                configuration.job, communicator: communicator, control: link, printsWeightsHash: false,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             ) { _ in }
             #expect(try worker.restore(stage, loaded, nil, bindings: [:]).step == 1)

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDFiles
@@ -42,7 +43,7 @@ struct NodeCheckpointTests {
             let control: any ControlLink =
                 communicator.rank == 0 ? scripted : UnheardRank(launchNumber: launchNumber)
             let worker = Worker(
-                configuration, communicator: communicator, control: control, nodeName: nodes[communicator.rank],
+                configuration.job, communicator: communicator, control: control, nodeName: nodes[communicator.rank],
                 printsWeightsHash: true, upTo: .teacher,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             ) { outcome.lines.append($0) }
@@ -167,7 +168,7 @@ struct NodeCheckpointTests {
         (configuration.checkpoints.nodeFolder, configuration.checkpoints.nodeEverySteps) = ("", 0)
         let control = ScriptedControl(runFolder: run.folder, launchNumber: 2)
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(), control: control, printsWeightsHash: false,
+            configuration.job, communicator: SelfCommunicator(), control: control, printsWeightsHash: false,
             upTo: .teacher, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }
         _ = try worker.run()

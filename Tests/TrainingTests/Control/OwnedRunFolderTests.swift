@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCoordination
 import DMDFiles
 import DMDRuns

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDTraining
 import Testing
 import dmd2_worker

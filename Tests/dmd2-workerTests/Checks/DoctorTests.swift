@@ -1,8 +1,9 @@
+import DMDApplications
 import DMDCommunication
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport
@@ -25,7 +26,7 @@ struct DoctorTests {
 
     private static func train(_ configuration: RunConfiguration) throws {
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(),
+            configuration.job, communicator: SelfCommunicator(),
             control: ScriptedControl(runFolder: configuration.run.folder), printsWeightsHash: false,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }

@@ -1,3 +1,4 @@
+import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
@@ -25,7 +26,7 @@ struct GanWeightCalibrationTests {
         let control = try InProcessControl(
             owning: OwnedRunFolder(configuration: configuration, fresh: false), rankCount: 1)
         let worker = Worker(
-            configuration, communicator: SelfCommunicator(), control: control, printsWeightsHash: false,
+            configuration.job, communicator: SelfCommunicator(), control: control, printsWeightsHash: false,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }
         _ = try worker.run()

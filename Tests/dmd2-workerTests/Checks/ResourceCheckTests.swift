@@ -1,6 +1,6 @@
 import DMDDiffusion
 import DMDFiles
-import DMDRecipe
+import DMDForecasts
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

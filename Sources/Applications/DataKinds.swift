@@ -1,0 +1,35 @@
+import DMDRuns
+package import DMDTraining
+import Synchronization
+
+/// The kinds that configurations can choose.
+package enum DataKinds {
+    /// The first kind that matches is taken. Class images match everything that no other kind does.
+    private static let registered = Mutex<[any DataKind.Type]>([
+        ArrayKind.self, PointKind.self, PipelineKind.self, CaptionKind.self, ClassImageKind.self,
+    ])
+
+    package static var all: [any DataKind.Type] { registered.withLock { $0 } }
+
+    /// Makes a kind known to configurations, before all others. Tests do this.
+    package static func register(_ kind: any DataKind.Type) { registered.withLock { $0.insert(kind, at: 0) } }
+}
+
+extension RunConfiguration {
+    /// The kind of the run's data.
+    package var kind: any DataKind {
+        guard let kind = DataKinds.all.first(where: { $0.matches(self) }) else {
+            preconditionFailure("RunConfiguration: no kind of data matches")
+        }
+        return kind.init(self)
+    }
+}
+
+extension DataKind {
+    /// A rule for runs of this kind only.
+    static func rule(
+        _ key: String, _ others: [String], _ problem: @escaping @Sendable (RunConfiguration) -> String?
+    ) -> ConfigurationRelation<RunConfiguration> {
+        ConfigurationRelation(key, others) { $0.kind is Self ? problem($0) : nil }
+    }
+}

@@ -1,0 +1,62 @@
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+import DMDTensors
+package import DMDTraining
+
+/// The student or the teacher of a run, as its evaluation samples with it.
+package struct RunSampler {
+    /// Network calls for one example.
+    package let networkCalls: Int
+    /// Where the weights come from, as free text for a file's header.
+    let metadata: [String: String]
+    private let drawing: (_ seed: UInt64) -> BatchedDrawing
+    private let generate: BatchedDrawing.Generator
+
+    /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network.
+    package init(_ export: WeightsExport, configuration: RunConfiguration) throws {
+        let denoiser = Denoiser(configuration.network)
+        self.init(export.role, denoiser, try export.network(denoiser.layout), export.metadata, configuration)
+    }
+
+    /// The teacher in the file of `teacher.weights`.
+    package init(givenTeacherOf configuration: RunConfiguration) throws {
+        let denoiser = Denoiser(configuration.network)
+        let weights = NetworkWeights(denoiser.layout)
+        let sha256 = try configuration.readTeacherFile(into: weights)
+        self.init(.teacher, denoiser, weights, ["role": "teacher", "teacher.sha256": sha256], configuration)
+    }
+
+    private init(
+        _ role: ExportedRole, _ denoiser: Denoiser, _ weights: NetworkWeights, _ metadata: [String: String],
+        _ configuration: RunConfiguration
+    ) {
+        self.metadata = metadata
+        drawing = { BatchedDrawing(denoiser, seed: $0, purpose: .evaluationNoise, batch: configuration.evaluate.batch) }
+        let precision = configuration.precision.onThisProcessor
+        if role == .teacher {
+            let (sampler, weights) = (configuration.teacherSampler, weights.copied(precision: precision.teacher))
+            networkCalls = sampler.networkCalls
+            generate = { sampler.sample(denoiser, weights, noise: $1(0), condition: $0) }
+        } else {
+            let sampler = StudentSampler(
+                denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
+            let weights = weights.copied(precision: precision.student)
+            networkCalls = sampler.networkCalls
+            generate = { sampler.sample(weights, condition: $0, noise: $1) }
+        }
+    }
+
+    /// Passes the examples of a condition to `use`, a batch at a time. Example i starts from noise number i of the seed.
+    ///
+    /// Throws: if one is not finite.
+    func forEachBatch(
+        of condition: Condition, seed: UInt64, use: (_ range: Range<Int>, _ examples: Tensor) throws -> Void
+    ) throws {
+        try drawing(seed).forEachBatch(of: condition, generate) { range, examples in
+            try NotFinite.check(
+                examples.elements, count: range.count, first: range.lowerBound, of: metadata["role"] ?? "network")
+            try use(range, examples)
+        }
+    }
+}

@@ -1,0 +1,101 @@
+import DMDDatasets
+import DMDDiffusion
+import DMDEvaluation
+import DMDFiles
+import DMDModels
+import DMDPublished
+import DMDRuns
+import DMDTensors
+import DMDTraining
+
+/// Pictures of the data before the judges, with 8 bits as in people's files. Latents are decoded, real ones too.
+///
+/// The networks learn all pictures, so only the search for copies can find a student that remembers them.
+struct JudgedPictures: JudgedData {
+    let examiner: Examiner
+    let indices: [Int], certifyingPlaces: [Int]
+    let originals: (searched: [Int], others: [Int])
+    let shape: ExampleShape
+
+    private let images: TrainingImages, autoencoder: (any Autoencoder)?
+    private let labels: [Int], captions: [String]?
+    /// The classes that the judges are told.
+    private let classes: Int
+
+    /// Decoding latents takes far longer than judging them.
+    static func mostExamples(_ configuration: RunConfiguration) -> Int {
+        configuration.data.autoencoder.isEmpty ? 5000 : 600
+    }
+
+    init(_ images: TrainingImages, indices all: [Int], _ configuration: RunConfiguration) throws {
+        let (network, indices) = (configuration.network, Array(all.prefix(Self.mostExamples(configuration))))
+        let choosing = Set(BestStudent.choosingExamples(of: images, configuration))
+        (self.indices, certifyingPlaces) = (indices, indices.indices.filter { !choosing.contains(indices[$0]) })
+        let others = HeldOutSplit(count: images.count, holdingOutEvery: 10, seed: 1).heldOut.spread(atMost: 500)
+        originals = (Set(0..<images.count).subtracting(others).sorted(), others)
+        (self.images, autoencoder) = (images, try configuration.loadAutoencoder())
+        labels = indices.map { [all = images.source.labels] in all[$0] }
+        captions = network.readsCaptions ? indices.map { [all = images.source.captions] in all[$0] } : nil
+        classes = network.conditional && network.classes <= 100 ? network.classes : 0
+
+        let some = try images.gather(indices.spread(atMost: autoencoder == nil ? 100 : 16)).images
+        let sample = autoencoder?.decode(some) ?? some
+        shape = ExampleShape(pictureSide: sample.shape[1], channels: sample.shape[3])
+        examiner = try Examiner(
+            names: [], shape: shape,
+            sample: Self.values(sample).map { [classes] in Self.example($0, label: 0, classes: classes) })
+    }
+
+    /// For each of some labels, another image of this class, until a class has none left.
+    static func indices(with wanted: [Int], among labels: [Int]) -> [Int] {
+        var members = Dictionary(grouping: PretrainedJudge.scattered(labels.count)) { labels[$0] }
+        return wanted.map { members[$0]?.popLast() }.prefix { $0 != nil }.compactMap(\.self)
+    }
+
+    func condition(of places: [Int]) -> Condition {
+        captions.map { all in Condition(captions: places.map { all[$0] }) }
+            ?? Condition(labels: places.map { labels[$0] })
+    }
+
+    func values(ofExamples indices: [Int]) throws -> [[Double]] { decoded(try images.gather(indices).images) }
+
+    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) -> [[Double]] { decoded(samples) }
+
+    func example(_ values: [Double], at place: Int, of origin: String) -> Examiner.Example {
+        Self.example(values, label: labels[place], classes: classes)
+    }
+
+    func searchedNumbers(of samples: Tensor) -> Tensor { samples }
+
+    func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
+        try images.gather(indices).images.reshaped(Shape(indices.count, images.source.elementCount))
+    }
+
+    private func decoded(_ images: Tensor) -> [[Double]] { Self.values(autoencoder?.decode(images) ?? images) }
+
+    private static func values(_ pictures: Tensor) -> [[Double]] {
+        (0..<pictures.shape[0]).map {
+            pictures.samples($0..<$0 + 1).elements.map { Double(UInt8(sampleOf: $0)) / 127.5 - 1 }
+        }
+    }
+
+    /// The first pixel is among the statistics, because a picture of one pixel has no others.
+    private static func example(_ values: [Double], label: Int, classes: Int) -> Examiner.Example {
+        .init(
+            values: values, statistics: values.prefix(3).map { Float($0) } + (0..<classes).map { $0 == label ? 1 : 0 })
+    }
+
+    /// The sheet of samples and their nearest training pictures.
+    func nearestSheet(_ judging: Judging, _ writer: SampleWriter) throws -> [ReportContents.Grid] {
+        try MapSheets(pictures: shape)?.write(judging.neighbours, with: writer) ?? []
+    }
+
+    /// Nil if there are only captions.
+    static func plan(_ configuration: RunConfiguration, _ examples: any ExampleSource) -> JudgingPlan? {
+        guard examples.hasImages else { return nil }
+        let shape = ExampleShape(pictureSide: examples.height, channels: examples.channels)
+        return JudgingPlan(
+            configuration, shape: shape, width: shape.count,
+            mostExamples: min(examples.count, mostExamples(configuration)))
+    }
+}

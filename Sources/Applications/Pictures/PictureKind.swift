@@ -1,0 +1,212 @@
+import DMDCoordination
+package import DMDDatasets
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+package import DMDPublished
+import DMDRuns
+package import DMDTensors
+package import DMDTraining
+import Foundation
+
+/// What class images, captions and published models have in common: the examples are pictures. The networks learn them
+/// as small squares, or as the latents of an autoencoder.
+package protocol PictureKind: DataKind {}
+
+/// The rules about keys for pictures.
+let pictureRelations: [ConfigurationRelation<RunConfiguration>] = [
+    ConfigurationRelation("data.imageChannels", ["data.source", "data.autoencoder"]) {
+        $0.kind is any PictureKind && ![1, 3].contains($0.network.imageChannels) && $0.data.autoencoder.isEmpty
+            ? "a picture cannot have \($0.network.imageChannels) channels; use 1 (grey) or 3 (colour)" : nil
+    },
+    ConfigurationRelation("data.levels", ["data.source"]) {
+        $0.data.levels.isEmpty || $0.mayHavePictureFiles
+            ? nil : "is for the picture files of a folder, a tar or a zip file in data.source; leave it out"
+    },
+    ConfigurationRelation("data.labels", ["data.source"]) {
+        $0.data.labels.isEmpty || $0.readsPictureFiles ? nil : "goes with an IDX file in data.source; leave it out"
+    },
+    ConfigurationRelation("data.autoencoder", ["data.source"]) {
+        $0.data.autoencoder.isEmpty || $0.readsPictureFiles
+            ? nil : "is for a folder of pictures in data.source; leave it out"
+    },
+    ConfigurationRelation("data.source", ["data.resolution", "data.imageChannels", "data.classes"]) {
+        let network = $0.network
+        return $0.data.source == .digits && (network.resolution, network.imageChannels, network.classes) != (8, 1, 10)
+            ? "digits are 8x8, 1 channel, 10 classes, \(network.foundSizes); "
+                + "leave data.resolution, imageChannels and classes out" : nil
+    },
+]
+
+extension RunConfiguration {
+    fileprivate var readsPictureFiles: Bool { kind is any PictureKind && !data.source.isBuiltIn }
+
+    /// True for a folder, a tar or a zip file, and for one that is not there.
+    fileprivate var mayHavePictureFiles: Bool {
+        guard case .file(let path) = data.source else { return false }
+        return DataFormat(at: path) == .pictures || !FileManager.default.fileExists(atPath: path)
+    }
+}
+
+extension NetworkConfiguration {
+    /// For errors about data that have other sizes.
+    var foundSizes: String { "not \(resolution)x\(resolution), \(imageChannels), \(classes)" }
+}
+
+extension PictureKind {
+    package func open() throws -> any ExampleSource {
+        let source = try openPictures()
+        _ = try configuration.openPrompts()
+        if configuration.network.readsCaptions { _ = try openHeldOut() }
+        let distil = configuration.distil
+        let reason =
+            !configuration.teacher.isGiven
+            ? "the training of a teacher"
+            : distil.usesGAN
+                ? "distil.ganWeight \(distil.ganWeight.yaml)"
+                : distil.studentInput == .noisedData
+                    ? "distil.studentInput noisedData" : distil.usesRealImages ? "their observables" : nil
+        if let reason, !source.hasImages {
+            throw DataMismatch(
+                found: "prompts without pictures", wanted: "pictures for \(reason)",
+                cure: "use captioned pictures, or set teacher.weights, distil.ganWeight 0 and no noisedData")
+        }
+        return source
+    }
+
+    package var isPrepared: Bool {
+        guard configuration.data.autoencoder.isEmpty else { return true }
+        return if case .file(let path) = configuration.data.source { DataFormat(at: path) == .pictures } else { false }
+    }
+
+    package func preparation(of source: any ExampleSource) throws -> Preparation {
+        let source = try inOrderOfRun(source)
+        guard let latents = try latents(of: source, batch: max(configuration.evaluate.batch, source.count / 200)) else {
+            return Preparation { source }
+        }
+        let begin = {
+            try recordClasses(of: source)
+            try recordScale(of: source)
+        }
+        return Preparation([latents], begin: begin) {
+            PreparedPictures(source, leaving: try latents.files.leftOut(), in: latents.files, configuration.network)
+        }
+    }
+
+    /// Writes down what is black and white in the pictures, before any of them is converted.
+    func recordScale(of source: any ExampleSource) throws { try (source as? StoredPictures)?.scale.record() }
+
+    /// The files with the converted pictures, `batch` in each. Nil if the networks learn the data unchanged, or if the data
+    /// have no pictures.
+    func latents(of source: any ExampleSource, batch: Int) throws -> Preparation.Part? {
+        guard source.hasImages && isPrepared else { return nil }
+        let (data, network) = (configuration.data, configuration.network)
+        var origin = ["captions.sha256": source.captionsSHA256, "resolution": String(network.resolution)]
+        if !data.autoencoder.isEmpty {
+            let path = try autoencoderPath(data.autoencoder)
+            origin["autoencoder.sha256"] = try RunCache(configuration).sha256(of: "autoencoder", at: path) {
+                try autoencoderSHA256(data.autoencoder)
+            }
+        }
+        if source.classCount > 1 {
+            let labels = source.labels.map(String.init).joined(separator: " ")
+            origin["labels.sha256"] = Array(labels.utf8).withUnsafeBytes(SHA256Hasher.hash(of:))
+        }
+        let files = BatchFiles(
+            folder: RunFolderLayout(configuration.run.folder).latents, origin: origin, batch: batch,
+            count: source.count
+        ).keepingBatch
+        var loaded: (any Autoencoder)?
+        return Preparation.Part(files: files) { range, warn in
+            let autoencoder = try loaded ?? configuration.loadAutoencoder()
+            loaded = autoencoder
+            let (images, leftOut) = try readable(range, of: source, warn)
+            let latents = autoencoder?.encode(images) { shape in
+                RandomStream(seed: configuration.run.seed, purpose: .latentNoise)
+                    .normal(shape, step: 0, firstSample: range.lowerBound)
+            }
+            return BatchFiles.Batch(latents ?? images, leftOut: leftOut)
+        }
+    }
+
+    /// Reads some pictures, `[N, H, W, C]`. Broken ones are described to `warn` and left out: their values are zeros.
+    private func readable(
+        _ range: Range<Int>, of source: any ExampleSource, _ warn: (String) -> Void
+    ) throws(DatasetError) -> (images: Tensor, leftOut: [Int]) {
+        var pixels: [Float] = []
+        pixels.reserveCapacity(range.count * source.elementCount)
+        var leftOut: [Int] = []
+        for number in range {
+            do throws(DatasetError) {
+                pixels += try source.examples([number]).pixels
+            } catch {
+                guard case .badPicture = error else { throw error }
+                warn("left out: \(error)")
+                leftOut.append(number)
+                pixels += [Float](repeating: 0, count: source.elementCount)
+            }
+        }
+        return (Tensor(pixels, Shape(range.count, source.height, source.width, source.channels)), leftOut)
+    }
+
+    package func notes(on source: any ExampleSource) throws -> [String] { try pictureNotes(on: source) }
+
+    func pictureNotes(on source: any ExampleSource) throws -> [String] {
+        let captions = try configuration.openPrompts()?.captions ?? source.captions
+        return (source.survey.map { ["\($0.path): \($0.summary)"] + $0.notes } ?? []) + (try valueNotes(on: source))
+            + (try configuration.noteOnLength(of: captions).map { [$0] } ?? [])
+    }
+
+    private func valueNotes(on source: any ExampleSource) throws(DatasetError) -> [String] {
+        guard let pictures = source as? StoredPictures else { return [] }
+        // An autoencoder reads colours only.
+        let isLearnt = configuration.data.autoencoder.isEmpty
+        let contrast = isLearnt ? contrast(of: pictures) : nil
+        return try pictures.scale.notes(channels: isLearnt ? pictures.channels : nil)
+            + (contrast?.advice.map { ["pixels as the networks see them: \(contrast?.measured ?? ""): \($0)"] } ?? [])
+    }
+
+    /// Compares the spread of some pictures with `network.sigmaData`. Dark pictures with a few bright spots have far less than
+    /// photos, and then a network learns nothing.
+    private func contrast(of pictures: StoredPictures) -> Finding? {
+        let pixels = (0..<pictures.count).spread(atMost: 32).flatMap { (try? pictures.examples([$0]).pixels) ?? [] }
+        return pixels.isEmpty
+            ? nil : DataCheck.pixels(pixels, isBounded: true, sigmaData: configuration.network.sigmaData)
+    }
+
+    package func pictures(of images: Tensor) throws -> Tensor {
+        try configuration.loadAutoencoder()?.decode(images) ?? images
+    }
+
+    package var valuesAreBounded: Bool { configuration.data.autoencoder.isEmpty }
+
+    package func tryExamples(_ examples: any ExampleSource) throws(DatasetError) {
+        if isPrepared { try DataCheck.checkPictures(examples) }
+    }
+
+    package func findings(beforePreparationOf pictures: any ExampleSource) -> [Finding] {
+        guard pictures.hasImages else { return [] }
+        let survey = pictures.survey.map { survey in
+            let long = try? configuration.noteOnLength(of: pictures.captions)
+            return DataCheck.survey(survey, notes: long.map { [$0] } ?? [])
+        }
+        let values = (try? valueNotes(on: pictures)).flatMap(DataCheck.values)
+        return (survey.map { [$0] } ?? []) + findings(on: pictures) + [DataCheck.pictures(pictures)]
+            + (values.map { [$0] } ?? [])
+    }
+}
+
+extension RunConfiguration {
+
+    /// Says how many captions are longer than the networks read; nil if none is.
+    package func noteOnLength(of captions: [String]) throws(ModelFolderError) -> String? {
+        let encoders = teacher.model?.pipeline.textEncoders
+        let tooLong = try encoders?.tooLong(captions) ?? network.tooLong(captions)
+        guard let first = tooLong.first else { return nil }
+        let words = encoders?.readableLength ?? "\(network.textWords) words"
+        return
+            "\(tooLong.count) of \(captions.count) captions are too long: the networks read only their first \(words); "
+            + (encoders == nil ? "shorten them or raise network.textWords" : "shorten them") + "; the first: "
+            + (first.count > 60 ? first.prefix(60) + "…" : first)
+    }
+}

@@ -1,0 +1,138 @@
+package import DMDCoordination
+import DMDDatasets
+import DMDFiles
+import DMDModels
+import DMDPublished
+import DMDTraining
+import Foundation
+
+/// The data set does not fit the configuration.
+package struct DataMismatch: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+    let found: String
+    let wanted: String
+    var cure = "change data.resolution, data.imageChannels or data.classes"
+
+    package var exitStatus: ExitStatus { .badConfiguration }
+
+    package var description: String {
+        "the data set has \(found), but the configuration needs \(wanted): \(cure)"
+    }
+}
+
+extension PictureKind {
+    /// The side of the square, in pixels of a picture, that becomes one pixel of the networks' images.
+    private var pictureScale: Int {
+        configuration.data.autoencoder.isEmpty
+            ? 1 : configuration.teacher.model?.pipeline.latents.pixelsPerLatent ?? TinyAutoencoder.scale
+    }
+
+    /// Opens the data set. It does not yet read the images of an uncompressed file or a folder. With an autoencoder,
+    /// the images are the pictures that it will turn into latents.
+    ///
+    /// Throws: `DatasetError` if a file is missing or damaged, `DataMismatch` if the images do not fit the network.
+    func openPictures() throws -> any ExampleSource {
+        let (data, network) = (configuration.data, configuration.network)
+        let side = network.resolution * pictureScale
+        let examples: any ExampleSource =
+            if case .file(let path) = data.source {
+                try openFile(path, side: side)
+            } else {
+                try DigitsRecords.embedded()
+            }
+        guard data.labels.isEmpty || examples is IDXImages else {
+            throw DataMismatch(
+                found: "classes of its own", wanted: "those of data.labels", cure: "leave data.labels out")
+        }
+        if let survey = examples.survey { try check(survey) }
+        let found = (examples.height, examples.width, examples.channels, examples.classCount)
+        // With an autoencoder, the data must be pictures that it can read. Prompts without pictures have the size of
+        // the networks' images.
+        let wanted =
+            data.autoencoder.isEmpty || !examples.hasImages
+            ? (network.resolution, network.resolution, network.imageChannels, network.classes)
+            : (side, side, 3, network.classes)
+        guard found == wanted else {
+            func text(_ size: (Int, Int, Int, Int)) -> String {
+                "\(size.0)x\(size.1)x\(size.2) images of \(size.3) classes"
+            }
+            throw DataMismatch(found: text(found), wanted: text(wanted))
+        }
+        if network.readsCaptions && examples.captions.allSatisfy(\.isEmpty) {
+            throw DataMismatch(
+                found: "no captions", wanted: "captions for the network",
+                cure: "use captioned pictures, or a network without captions")
+        }
+        return examples
+    }
+
+    /// Those of a published model that draws classes.
+    private var modelClasses: ModelClasses? { configuration.teacher.model?.pipeline.classes }
+
+    private func survey(of path: String) throws -> PictureSurvey {
+        let network = configuration.network
+        return try modelClasses?.survey(of: path)
+            ?? PictureSurvey(path: path, wanted: network.readsCaptions ? .captions : .classes(network.classes))
+    }
+
+    private func openFile(_ path: String, side: Int) throws -> any ExampleSource {
+        let (labels, network) = (configuration.data.labels, configuration.network)
+        switch DataFormat(at: path) {
+        case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays or a table, not pictures")
+        case .lmdb:
+            let images = try LMDBImages(path: path, resolution: side, classes: modelClasses?.count ?? network.classes)
+            return modelClasses == nil ? images : ClassCaptions(images)
+        case .pictures: return StoredPictures(try survey(of: path), side: side, configuration)
+        case .prompts: return try PromptList(path: path, side: network.resolution, channels: network.imageChannels)
+        case .records:
+            return labels.isEmpty
+                ? try DigitsRecords.read(path: path)
+                : try IDXImages(images: path, labels: labels, resolution: side, classes: network.classes)
+        }
+    }
+
+    /// Throws: if the pictures have no captions for a network that reads them, or another number of classes.
+    private func check(_ survey: PictureSurvey) throws(DataMismatch) {
+        let network = configuration.network
+        let found = ([survey.summary] + survey.notes).joined(separator: "; ")
+        if network.readsCaptions && !survey.hasCaptions {
+            throw DataMismatch(
+                found: found, wanted: "captions for the network",
+                cure:
+                    "write them into text files beside the pictures, such as 1.txt beside 1.jpg, or into a table; or learn the "
+                    + "pictures alone, with configs/cifar10.yaml and data.classes 1")
+        }
+        if survey.classCount != network.classes {
+            throw DataMismatch(
+                found: found, wanted: "data.classes \(network.classes)",
+                cure: "set data.classes to \(survey.classCount), or correct the folder")
+        }
+    }
+
+    /// What `dmd2 doctor` finds out about labels and number of the pictures. `missing` names a figure that needs more.
+    func findings(on source: any ExampleSource, missing: String?) -> [Finding] {
+        let network = configuration.network
+        let copies = source.hasImages ? PictureSurvey.noteOnCopies(of: source.count) : nil
+        let notes = [copies, missing].compactMap(\.self)
+        return [DataCheck.labels(source.labels, classes: network.classes, isConditional: network.conditional)]
+            + (notes.isEmpty
+                ? []
+                : [
+                    Finding(
+                        .warning, "amount", "\(NumberText.count(source.count)) pictures",
+                        advice: notes.joined(separator: "; "))
+                ])
+    }
+
+    /// The pictures in the subfolder `held-out`, which no network trains on. Nil if there is no such folder.
+    func openHeldOut() throws -> StoredPictures? {
+        guard case .file(let path) = configuration.data.source, DataFile.isFolder(path + "/held-out") else {
+            return nil
+        }
+        let survey = try survey(of: path + "/held-out")
+        guard survey.hasCaptions else {
+            throw DatasetError.unusable(
+                source: survey.path, problem: "its pictures have no captions; write them, or remove the folder")
+        }
+        return StoredPictures(survey, side: configuration.network.resolution * pictureScale, configuration)
+    }
+}

@@ -1,0 +1,37 @@
+package import DMDDatasets
+import DMDTraining
+import Foundation
+
+/// All that a run needs of its pictures once they are prepared. A restart reads this instead of their folders and captions.
+struct SourceOutline: ExampleSource, Codable {
+    let count: Int, height: Int, width: Int, channels: Int, classCount: Int
+    let labels: [Int], captions: [String]
+    let hasImages: Bool
+    var memoryByteCount: Int { 0 }
+
+    init(_ source: any ExampleSource) {
+        (count, height, width, channels) = (source.count, source.height, source.width, source.channels)
+        (classCount, labels, captions, hasImages) = (
+            source.classCount, source.labels, source.captions, source.hasImages
+        )
+    }
+
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages { throw .notOpen }
+}
+
+extension DatasetError {
+    static let notOpen = readFailed(path: "data.source", reason: "a restart does not open it")
+}
+
+extension PictureKind {
+    /// It hashes the encoders.
+    package var cachesPreparation: Bool { true }
+
+    package var outline: (any ExampleSource)? {
+        RunCache(configuration)["outline"].flatMap { try? JSONDecoder().decode(SourceOutline.self, from: Data($0)) }
+    }
+
+    package func keepOutline(of examples: any ExampleSource) {
+        RunCache(configuration)["outline"] = (try? JSONEncoder().encode(SourceOutline(examples))).map(Array.init)
+    }
+}

@@ -1,0 +1,189 @@
+package import DMDDiffusion
+import DMDFiles
+package import DMDKernels
+package import DMDModels
+
+/// A kind of model that draws pictures of texts, as diffusers publishes it: text encoders, a denoiser of latents, an
+/// autoencoder and a scheduler.
+///
+/// Each kind has a folder in `Models`, and its place in ``Pipelines``. It reads the configurations of a model.
+/// ``ModelFolder`` does the rest, so no other code asks which kind a model is.
+package protocol Pipeline: Sendable {
+    /// The values of `_class_name` in `model_index.json` that this kind reads.
+    static var classNames: [String] { get }
+
+    /// Reads the files with the configurations, but neither tokenizers nor weights.
+    init(_ files: ModelFiles) throws(ModelFolderError)
+
+    var textEncoders: any TextEncoders { get }
+    /// The folder of the denoiser, which a student replaces: `unet` or `transformer`.
+    var denoiserFolder: String { get }
+    /// Builds the denoiser.
+    var denoiser: any NetworkFamily { get }
+    /// The images that the denoiser was trained on.
+    var latents: LatentShape { get }
+    var scheduler: any Scheduler { get }
+
+    /// Reads the autoencoder with its weights.
+    func autoencoder(precision: DMDKernels.ElementType) throws(ModelFolderError) -> any Autoencoder
+    /// Throws the same errors, but reads no weights.
+    func checkAutoencoder() throws(ModelFolderError)
+
+    /// The guidance with which a teacher draws unless somebody asks for another: that of diffusers.
+    var standardGuidance: Float { get }
+    /// What changes in the denoiser's `config.json` for a student of latents with this side.
+    func studentConfiguration(resolution: Int) -> [String: JSONValue]
+    var adapterNames: AdapterNames { get }
+    var usage: DiffusersUsage { get }
+    /// The configuration that comes with the programs for this kind, if there is just one.
+    var configurationName: String? { get }
+    /// What people should know about a folder that works, but may not be what they meant.
+    var doubt: (fact: String, advice: String)? { get }
+    /// Nil unless the model draws classes, which its prompts then name.
+    var classes: ModelClasses? { get }
+}
+
+extension Pipeline {
+    package var standardGuidance: Float { 7.5 }
+    package func studentConfiguration(resolution: Int) -> [String: JSONValue] {
+        ["sample_size": .number(Double(resolution))]
+    }
+    package var adapterNames: AdapterNames { .peft(prefix: denoiserFolder + ".") }
+    package var usage: DiffusersUsage { DiffusersUsage() }
+    package var configurationName: String? { nil }
+    package var doubt: (fact: String, advice: String)? { nil }
+    package var classes: ModelClasses? { nil }
+}
+
+/// A pipeline with an `AutoencoderKL` in its folder `vae`.
+package protocol VariationalPipeline: Pipeline {
+    var files: ModelFiles { get }
+    var vae: AutoencoderConfiguration { get }
+}
+
+extension VariationalPipeline {
+    package func autoencoder(precision: DMDKernels.ElementType) throws(ModelFolderError) -> any Autoencoder {
+        let network = VariationalAutoencoder(vae)
+        let weights = try files.reading("vae") { files throws(CheckpointError) in
+            try network.loadWeights(files, precision: precision)
+        }
+        return LoadedVariationalAutoencoder(network, weights)
+    }
+
+    package func checkAutoencoder() throws(ModelFolderError) {
+        try files.reading("vae", VariationalAutoencoder(vae).checkWeights)
+    }
+}
+
+/// How other programs name the adapters of a layer NAME in a LoRA file.
+package enum AdapterNames: Sendable {
+    /// `PREFIX NAME.lora_down.weight`, `.lora_up.weight` and a scalar `.alpha`, with `_` for each point in NAME.
+    case kohya(prefix: String)
+    /// `PREFIX NAME.lora_A.weight` and `.lora_B.weight`. There is no alpha, so B includes the scale.
+    case peft(prefix: String)
+}
+
+/// How people draw with a student in diffusers.
+package struct DiffusersUsage: Sendable {
+    /// A prompt that the model understands, and the same in Python.
+    package var prompt = "a red fox in the snow", argument = "\"a red fox in the snow\""
+    /// Further arguments of `from_pretrained`, and of the call.
+    package var loading: [String] = [], drawing: [String] = []
+    /// The first version of diffusers that draws as the student was trained, if earlier ones read its folder too.
+    package var leastVersion: String?
+}
+
+/// The sizes of a model's latents.
+package struct LatentShape: Sendable, Equatable {
+    /// Height and width, and the channels.
+    package let side: Int, channels: Int
+    /// How many pixels of a picture a latent has along a side.
+    package let pixelsPerLatent: Int
+    /// The denoiser can only read sides that are multiples of this.
+    package let unit: Int
+    /// The longest side that the denoiser has positions for.
+    private let positionSide: Int
+    /// True if diffusers cannot run a student of another side.
+    var studentsKeepSide = false
+
+    package init(side: Int, channels: Int, pixelsPerLatent: Int, unit: Int, largestSide: Int? = nil) {
+        (self.side, self.channels, self.pixelsPerLatent, self.unit) = (side, channels, pixelsPerLatent, unit)
+        positionSide = largestSide ?? .max
+    }
+
+    /// The longest side for a denoiser that was trained at `side`. It is limited, since somebody may give pixels for latents
+    /// by mistake.
+    func largestSide(trainedAt side: Int) -> Int { min(positionSide, 4 * side) }
+
+    /// Why a student cannot learn latents of this side.
+    func faults(ofResolution resolution: Int) -> [NetworkFault] {
+        let trained = "the model was trained with \(side) latents, which are \(pixelsPerLatent * side) pixels"
+        let problem: String? =
+            if studentsKeepSide, resolution != side {
+                "\(resolution) latents along a side are not \(side), the only size at which diffusers runs this model"
+            } else if !resolution.isMultiple(of: unit) {
+                "\(resolution) latents along a side are not a multiple of \(unit); the model was trained with \(side)"
+            } else if resolution > largestSide(trainedAt: side) {
+                "\(resolution) latents along a side are \(pixelsPerLatent * resolution) pixels; \(trained); use at most "
+                    + "\(largestSide(trainedAt: side))"
+            } else {
+                nil
+            }
+        return problem.map { [NetworkFault("data.resolution", $0)] } ?? []
+    }
+}
+
+/// The text encoders of a pipeline, with their tokenizers. Each is in memory only while it encodes.
+package protocol TextEncoders: Sendable {
+    /// The folders with their weights.
+    var folders: [String] { get }
+    /// How many numbers the tokens of an encoded text have together, and how many its pooled state.
+    var tokenStateCount: Int { get }
+    var pooledStateCount: Int { get }
+    /// True if zeros stand for a missing prompt, false if the encoding of an empty prompt does.
+    var zerosForNoPrompt: Bool { get }
+    /// How much of a prompt the encoders read, for people.
+    var readableLength: String { get }
+
+    func states(
+        of prompts: [String], precision: DMDKernels.ElementType
+    ) throws(ModelFolderError) -> [EncodedText.States]
+    /// `EncodedText.sizes` of whole pictures of this size in pixels.
+    func sizes(height: Int, width: Int) -> [Float]
+    /// The prompts of which the encoders read only the beginning. Throws if they cannot read one at all.
+    func tooLong(_ prompts: [String]) throws(ModelFolderError) -> [String]
+    /// Finds files that are missing, cut off or of another model. Reads the tokenizers, but no weights.
+    func check() throws(ModelFolderError)
+}
+
+extension TextEncoders {
+    package func sizes(height: Int, width: Int) -> [Float] { [] }
+}
+
+/// How a pipeline's denoiser was trained, and the noise levels at which it draws: `scheduler/scheduler_config.json`.
+package protocol Scheduler: Sendable {
+    /// The quantity that the denoiser predicts, and the noise levels that it knows.
+    var prediction: Prediction { get }
+    var schedule: NoiseSchedule { get }
+    /// True for a student, which draws in a few steps.
+    var isStudent: Bool { get }
+    var maximumSteps: Int { get }
+    /// The noise levels of a sampler with `count` steps, descending.
+    ///
+    /// Traps: if there are fewer than one or more than `maximumSteps`.
+    func sigmas(_ count: Int) -> [Float]
+    /// How a teacher draws at these levels.
+    func teacherSampler(steps: Int, guidance: Float) -> DDIMSampler
+
+    /// The scheduler of a student with a call at each of these noise levels, descending. Nil if diffusers has none.
+    func ofStudent(sigmas: [Double]) -> (any Scheduler)?
+    /// Noise levels for a student with `count` calls that diffusers has a scheduler for.
+    func studentSigmas(_ count: Int) -> [Float]
+    /// The content of a student's file.
+    var studentFile: [String: JSONValue] { get }
+}
+
+extension Scheduler {
+    /// The class of a student's scheduler in diffusers.
+    var className: String { if case .text(let name) = studentFile["_class_name"] { name } else { "" } }
+}

@@ -1,0 +1,93 @@
+package import DMDFiles
+import DMDModels
+package import DMDTensors
+
+/// The first three stages of a ResNet-18 (He et al. 2016) that has learnt ImageNet. They come with the programs, and are not trained
+/// here. `scripts/compare/record-resnet` has folded each batch normalisation into its convolution.
+package struct ResNet18 {
+    private static let widths = [64, 128, 256]
+
+    /// The numbers that describe a picture.
+    package static let featureCount = 2 * (widths[0] + widths.reduce(0, +))
+
+    private typealias Block = (first: ConvolutionLayer, second: ConvolutionLayer, shortcut: ConvolutionLayer?)
+
+    private let stem: ConvolutionLayer
+    private let stages: [[Block]]
+    private let weights: NetworkWeights
+
+    /// Throws: if the programs were installed without the weights.
+    package init() throws(CheckpointError) {
+        var layout = ParameterLayout()
+        func layer(_ name: String, _ inputs: Int, _ outputs: Int, kernel: Int = 3, stride: Int = 1) -> ConvolutionLayer
+        {
+            ConvolutionLayer(
+                &layout, name, inputs: inputs, outputs: outputs, kernel: kernel, stride: stride, padding: kernel / 2)
+        }
+        stem = layer("conv1", 3, Self.widths[0], kernel: 7, stride: 2)
+        stages = Self.widths.enumerated().map { stage, width in
+            (0..<2).map { block -> Block in
+                let (name, stride) = ("layer\(stage + 1).\(block)", stage > 0 && block == 0 ? 2 : 1)
+                return (
+                    layer(name + ".conv1", width / stride, width, stride: stride), layer(name + ".conv2", width, width),
+                    stride == 1 ? nil : layer(name + ".downsample.0", width / stride, width, kernel: 1, stride: stride)
+                )
+            }
+        }
+        weights = try NetworkWeights(layout, [SafetensorsFile(path: ShippedWeights.resnet18.path)])
+        weights.device = nil
+    }
+
+    /// After the stem and after each stage: the roots of each channel's mean over all places, and then those of its standard
+    /// deviation. The roots shorten their tails.
+    ///
+    /// Shapes: pictures `[N, H, W, 3]` of about unit variance, result `[N, featureCount]`.
+    package func features(of pictures: Tensor) -> [Float] {
+        let weights = BoundWeights.frozen(weights)
+        var x = Variable(Self.rectifiedMaxima(stem(Variable(pictures), weights).value))
+        var outputs = [x.value]
+        for stage in stages {
+            for block in stage {
+                let hidden = Variable(relu(block.first(x, weights).value))
+                x = Variable(relu(block.second(hidden, weights, adding: block.shortcut?(x, weights) ?? x).value))
+            }
+            outputs.append(x.value)
+        }
+        return (0..<pictures.shape[0]).flatMap { n in outputs.flatMap { Self.moments(of: $0.samples(n..<n + 1)) } }
+    }
+
+    /// ReLU, and the maximum of 3 x 3 places around every second one.
+    private static func rectifiedMaxima(_ x: Tensor) -> Tensor {
+        let (height, width, channels) = (x.shape[1], x.shape[2], x.shape[3])
+        let y = Tensor(repeating: 0, Shape(x.shape[0], (height + 1) / 2, (width + 1) / 2, channels))
+        let (rows, columns, input, output) = (y.shape[1], y.shape[2], x.pointer, y.pointer)
+        for place in 0..<y.count / channels {
+            let (picture, row, column) = (place / (rows * columns), place / columns % rows, place % columns)
+            let target = output + place * channels
+            for from in max(0, 2 * row - 1)..<min(height, 2 * row + 2) {
+                for across in max(0, 2 * column - 1)..<min(width, 2 * column + 2) {
+                    let source = input + ((picture * height + from) * width + across) * channels
+                    for channel in 0..<channels { target[channel] = max(target[channel], source[channel]) }
+                }
+            }
+        }
+        return withExtendedLifetime(x) { y }
+    }
+
+    private static func moments(of picture: Tensor) -> [Float] {
+        let (values, channels) = (picture.elements, picture.shape.channels)
+        let share = Float(channels) / Float(values.count)
+        var means = [Float](repeating: 0, count: channels)
+        var variances = means
+        for start in stride(from: 0, to: values.count, by: channels) {
+            for channel in 0..<channels { means[channel] += share * values[start + channel] }
+        }
+        for start in stride(from: 0, to: values.count, by: channels) {
+            for channel in 0..<channels {
+                let difference = values[start + channel] - means[channel]
+                variances[channel] += share * difference * difference
+            }
+        }
+        return (means + variances.map { $0.squareRoot() }).map { $0.squareRoot() }
+    }
+}

@@ -1,0 +1,305 @@
+import DMDApplications
+import DMDDiffusion
+import DMDForecasts
+import DMDKernels
+package import DMDModels
+package import DMDRuns
+import DMDTensors
+package import DMDTraining
+import DMDTransforms
+import Foundation
+
+/// What somebody gives a run.
+package struct Budget: Sendable, Equatable {
+    package let seconds: Double
+    /// The cores of all ranks together.
+    package let cores: Int
+    /// The network calls of the student.
+    package let calls: Int
+
+    package init(seconds: Double, cores: Int, calls: Int = 1) {
+        (self.seconds, self.cores, self.calls) = (seconds, cores, calls)
+    }
+
+    /// The processor time as a multiple of ten minutes on two cores, where the rules were fitted.
+    var scale: Double { seconds * Double(cores) / 1200 }
+}
+
+/// The seconds that the parts of a run take, on all its ranks together.
+package struct Pace: Sendable, Equatable {
+    /// One step of each stage that trains; for `imitate` without the teacher's samples.
+    package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
+    /// One call of the network for one example, and what the classifier takes to describe one.
+    package var call = 0.0, judgement = 0.0
+    /// What does not depend on the lengths of the stages: starting, and preparing the data.
+    package var fixed = 0.0
+    /// The evaluation's tests that belong to the kind of data: their time for one example, and the most that they read.
+    package var comparison = 0.0, mostCompared = 0
+    /// Nil if the data get no verdict.
+    package var judging: JudgingPlan?
+
+    package init() {}
+
+    /// The time of so many steps of a stage; 0 for one that does not train in this run.
+    package func seconds(of stage: RunStage, steps: Int, _ run: RunConfiguration) -> Double {
+        let each =
+            switch stage {
+            case .teacher: teacher
+            case .classifier: classifier
+            case .imitate: imitate
+            case .distil: distil
+            default: 0.0
+            }
+        guard stage == .imitate, each > 0 else { return Double(steps) * each }
+        // The teacher's last samples may serve fewer steps than the others.
+        let samples = run.imitate.drawnBatches(inSteps: steps) * run.distil.batch
+        return Double(steps) * each + Double(samples) * Double(run.imitationSampler.networkCalls) * call
+    }
+}
+
+/// The sizes of a run, as pure functions of its data and its budget: pictures, network, ranks, batches and stages. How it trains is
+/// in its ``Regime``.
+///
+/// More processor time goes half into a larger network and half into more examples, as compute-optimal training has it (Hoffmann et
+/// al. 2022). The examples in turn go half into larger batches.
+package enum Sizes {
+    // MARK: - Data
+
+    /// The side to which pictures are scaled. Twice the side takes eight times the time. None is enlarged.
+    package static func pictureSide(ofPicturesWith shortestSide: Int, _ budget: Budget) -> Int {
+        let doublings = min(4, max(0, Int(log2(max(1, budget.scale)) / 3)))
+        return min(shortestSide, 32 << doublings)
+    }
+
+    /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in
+    /// the noise that full whitening raises. It also turns empty regions into ripples, which a network must then draw exactly.
+    package static func whitening(of shape: ExampleShape, shareOfZeros: Double) -> Double {
+        shape.gridSizes.isEmpty ? 1 : (60 * (1 - shareOfZeros)).rounded() / 100
+    }
+
+    // MARK: - Network
+
+    /// The largest network of its kind that the time allows, and that `count` examples can fill without being learnt by heart.
+    /// `network` has the sizes of the data. Without a `type`, their shape decides. The result has faults if the type cannot read them.
+    package static func network(
+        _ network: NetworkConfiguration, type: NetworkConfiguration.NetworkType? = nil, _ shape: ExampleShape,
+        count: Int, _ budget: Budget, _ regime: Regime = .general
+    ) -> NetworkConfiguration {
+        let isRow = shape.gridSizes.isEmpty
+        let mostOperations = regime.workload(isRow: isRow).callOperations * budget.scale.squareRoot()
+        let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
+        var data = network
+        data.backbone = type ?? regime.network?.type ?? (isRow ? .mlp : .grid)
+        let candidates = (0..<16).map { size in
+            if let own = regime.network, own.type == data.backbone { return own.sized(data, size) }
+            return switch data.backbone {
+            case .mlp: mlp(data, size: size)
+            case .grid: grid(data, shape, size: size, mostOperations: mostOperations)
+            case .dit: transformer(data, size: size)
+            default: uNet(data, size: size)
+            }
+        }
+        let fitting = candidates.prefix { candidate in
+            guard candidate.faults.isEmpty else { return false }
+            let denoiser = Denoiser(candidate)
+            return Double(denoiser.layout.parameterCount) <= mostWeights && operations(of: denoiser) <= mostOperations
+        }
+        return fitting.last ?? candidates[0]
+    }
+
+    private static func mlp(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        var network = data
+        (network.arraySizes, network.attentionResolutions) = ([], [])
+        (network.channelMultipliers, network.channelMultiplierEmbedding) = ([1], 1)
+        (network.channels, network.blocks) = ([32, 48][size % 2] << (size / 2), 2 + size / 6)
+        return network
+    }
+
+    /// It chooses its own patches. Each size adds an attention head.
+    private static func transformer(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        var network = data
+        (network.channelMultipliers, network.channelMultiplierEmbedding, network.attentionResolutions) = ([1], 1, [])
+        (network.channels, network.blocks) = (32 * (1 + size), 3 + size)
+        return network
+    }
+
+    /// Levels follow as long as both sides can be halved, down to 4. The coarsest has the 64 channels of one of ADM's attention heads.
+    private static func uNet(_ data: NetworkConfiguration, size: Int) -> NetworkConfiguration {
+        let sides = data.arraySizes.isEmpty ? [data.resolution] : Array(data.arraySizes.suffix(2))
+        let halvings = (1...6).count { level in sides.allSatisfy { $0.isMultiple(of: 1 << level) && $0 >> level >= 4 } }
+        var network = data
+        (network.channelMultipliers, network.attentionResolutions) = ((0..<halvings).map { min(2, 1 + $0) } + [4], [])
+        (network.channels, network.blocks) = (16 << (size / 2), 1 + size % 2)
+        return network
+    }
+
+    /// Patches are as small as a narrow first level can afford, because single numbers decide whether an edge is sharp and a plain
+    /// is flat. Levels follow until a few cells see the whole example.
+    private static func grid(_ data: NetworkConfiguration, _ shape: ExampleShape, size: Int, mostOperations: Double)
+        -> NetworkConfiguration
+    {
+        var patch = zip(shape.sizes, shape.areChannels).map { $1 ? $0 : 1 }
+        func cells() -> [Int] { zip(shape.sizes, patch).map { ($0 + $1 - 1) / $1 } }
+        let (mostCells, fewestNumbers) = (max(1024, Int(mostOperations / 3e4)), shape.gridSizes.count == 1 ? 8 : 1)
+        while cells().reduce(1, *) > mostCells || patch.reduce(1, *) < fewestNumbers && cells().reduce(1, *) > 16 {
+            let longest = cells().max() ?? 1
+            // Axes of about one length keep patches of one size.
+            for (axis, count) in cells().enumerated() where 2 * count > longest && count > 1 {
+                patch[axis] = min(shape.sizes[axis], 2 * patch[axis])
+            }
+        }
+        var (levels, coarsest) = (1, cells())
+        while coarsest.reduce(1, *) > 16 || coarsest.max() ?? 0 > 4 {
+            (levels, coarsest) = (levels + 1, coarsest.map { ($0 + 1) / 2 })
+        }
+        // Widths are multiples of 16, which the fastest convolutions need.
+        // Depth comes first: a single call must decide in its layers what the teacher decides in its steps.
+        let widths = size < 3 ? [[1, 2, 3], [2, 3, 4], [2, 3, 4]][size] : [[4, 6, 8], [3, 4, 6]][size % 2]
+        var network = data
+        network.attentionResolutions = []
+        network.arraySizes = data.resolution == 1 ? shape.sizes : []
+        network.patch = data.resolution == 1 ? patch : Array(patch.prefix(2))
+        (network.channels, network.blocks) = (16 << max(0, (size - 3) / 2), size < 2 ? 1 : 2)
+        // A single level is as wide as a coarsest one.
+        let narrow = 4 * cells().reduce(1, *) > mostCells ? [max(1, widths[0] / 2)] : []
+        let others = levels - narrow.count
+        network.channelMultipliers = narrow + (0..<others).map { widths[min(2, $0 + max(0, 3 - others))] }
+        network.channelMultiplierEmbedding = widths[1]
+        return network
+    }
+
+    /// The floating-point operations of one call for one example.
+    static func operations(of denoiser: Denoiser) -> Double {
+        DryRun.calls {
+            _ = denoiser(
+                Variable(Tensor(uninitialized: denoiser.shape(1))), sigma: [1],
+                condition: denoiser.backbone.exampleCondition(count: 1), .frozen(NetworkWeights(denoiser.layout)))
+        }.sum(\.operations)
+    }
+
+    // MARK: - Ranks
+
+    /// The share of the cores that a launch must keep busy.
+    private static let leastBusyShare = 0.9
+
+    /// The ways to divide cores into ranks and their threads, down to a single rank. The first has the most ranks: they are faster than
+    /// threads, but each needs its own memory. `threads` is nil unless the user has set them.
+    package static func launches(cores: Int, threads: Int?) -> [(ranks: Int, threads: Int)] {
+        if let threads { return (1...max(1, cores / threads)).reversed().map { ($0, threads) } }
+        return (1...cores).reversed().map { (ranks: $0, threads: cores / $0) }.filter {
+            $0.ranks == cores / $0.threads && Double($0.ranks * $0.threads) >= leastBusyShare * Double(cores)
+        }
+    }
+
+    /// False if, in some stage, too many ranks would wait for those that have a microbatch more.
+    package static func keepsRanksBusy(_ run: RunConfiguration) -> Bool {
+        let (ranks, plan) = (run.launch.ranks, StagePlan(run))
+        let stages: [RunStage: Int] = [
+            .teacher: run.teacher.microbatches, .classifier: run.classifier.microbatches,
+            .distil: run.distil.microbatches,
+        ]
+        return stages.filter { plan.contains($0.key) }.values.allSatisfy {
+            $0 >= ranks && Double($0) >= leastBusyShare * Double(multiple(of: ranks, atLeast: $0))
+        }
+    }
+
+    private static func multiple(of factor: Int, atLeast least: Int) -> Int { (least + factor - 1) / factor * factor }
+
+    /// Batches, and the parts in which ranks share them. All ranks get equally many. There are at least four parts, so that a run can take
+    /// more ranks. If the batch of a stage or the number of its parts `isGiven`, the other is made to fit.
+    ///
+    /// A batch grows with the root of the examples that the time allows. A given teacher may be far larger than the rules would make it,
+    /// or as cheap as a network for rows, so that a small batch would take less time than the optimiser.
+    package static func setBatches(
+        _ run: inout RunConfiguration, _ shape: ExampleShape, _ budget: Budget,
+        isGiven: (_ key: String) -> Bool = { _ in false }
+    ) {
+        func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
+        let parts = multiple(of: run.launch.ranks, atLeast: 4)
+        let (work, regime) = (operations(of: Denoiser(run.network)), Regime(of: run))
+        let usual = regime.workload(isRow: shape.gridSizes.isEmpty || work < regime.cheapCallOperations)
+        let (cost, leastPart) = (max(budget.scale.squareRoot(), work / usual.callOperations), usual.leastMicrobatch)
+        let wanted = powerOfTwo(atLeast: 0.7 * usual.batch * (budget.scale / cost).squareRoot())
+        func set(_ stage: RunStage, _ batch: inout Int, _ microbatches: inout Int, wanted: Int, leastPart: Int) {
+            let keepsBatch = isGiven("\(stage.rawValue).batch")
+            if !isGiven("\(stage.rawValue).microbatches") {
+                microbatches = keepsBatch ? (min(parts, batch)...batch).first(where: batch.isMultiple) ?? batch : parts
+            }
+            if !keepsBatch { batch = microbatches * max(leastPart, (wanted + microbatches / 2) / microbatches) }
+        }
+        set(.teacher, &run.teacher.batch, &run.teacher.microbatches, wanted: wanted, leastPart: leastPart)
+        set(.distil, &run.distil.batch, &run.distil.microbatches, wanted: wanted, leastPart: leastPart)
+        if run.kind.hasClassifier {
+            set(.classifier, &run.classifier.batch, &run.classifier.microbatches, wanted: 64, leastPart: 4)
+        }
+        run.evaluate.batch = max(leastPart, wanted / parts, min(500, max(8, (1 << 15) / shape.count)))
+    }
+
+    // MARK: - Time
+
+    /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
+    private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
+    private static let detailImitationShare = 0.5
+    /// The classifier is small, and gains little from more.
+    private static let mostClassifierSteps = 4000.0
+    /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
+    private static let evaluationShare = 0.08
+    /// With fewer examples, a verdict overlooks an AUC of 0.66.
+    package static let fewestJudged = 300
+
+    /// The lengths of the stages, so that the run ends with its budget. A stage whose key `isGiven` keeps its length, and the
+    /// distillation gets the rest. `exampleCount` are those that the evaluation describes, and `mostInMemory` those that a rank can
+    /// hold for a verdict.
+    package static func setLengths(
+        _ run: inout RunConfiguration, _ pace: Pace, exampleCount: Int, mostInMemory: Int = .max, _ budget: Budget,
+        isGiven: (_ key: String) -> Bool
+    ) {
+        let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
+        let fewestCompared = Regime.fewestCompared
+        let judging = { [ranks = run.launch.ranks] (images: Int) -> Double in
+            let verdict = pace.judging.map {
+                $0.seconds(images: images, ranks: ranks) + Double($0.furtherCalls(images: images)) * pace.call
+            }
+            let own = Double(images < fewestCompared ? 0 : min(images, pace.mostCompared)) * pace.comparison
+            return Double(images) * drawing + (verdict ?? 0) + own + Double(exampleCount) * pace.judgement
+        }
+        if !isGiven("evaluate.images") {
+            let most = min(exampleCount, mostInMemory, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
+            // People expect their field's own figures, so these may exceed the share by half.
+            let compares = pace.comparison > 0 && judging(fewestCompared) <= 1.5 * evaluationShare * budget.seconds
+            let least = compares && fewestCompared <= mostInMemory ? fewestCompared : fewestJudged
+            run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
+        }
+        if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
+        let evaluation =
+            judging(run.evaluate.images) + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
+        let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
+        var rest = training
+        typealias Count = WritableKeyPath<RunConfiguration, Int>
+        func set(_ stage: RunStage, _ key: String, _ length: Count, _ interval: Count?, share: Double) {
+            let seconds = { [run] in pace.seconds(of: stage, steps: $0, run) }
+            guard seconds(1) > 0 else { return }
+            if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: seconds) }
+            rest -= seconds(run[keyPath: length])
+            // An imitation's first steps are its dearest, so no interval takes longer than this one.
+            if let interval {
+                run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
+            }
+        }
+        set(.teacher, "teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare)
+        let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
+        set(.classifier, "classifier.steps", \.classifier.steps, nil, share: classifying)
+        let imitating =
+            Regime(of: run).imitationShare ?? (run.imitate.distance == .detail ? detailImitationShare : imitationShare)
+        set(.imitate, "imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating)
+        set(
+            .distil, "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,
+            share: max(0.1, rest / training))
+    }
+
+    /// The steps that fit into a time, to two digits, and at least one. They can differ in length, hence the bisection.
+    package static func steps(in seconds: Double, taking total: (_ steps: Int) -> Double) -> Int {
+        let most = (0..<30).reversed().reduce(1) { total($0 + 1 << $1) <= seconds ? $0 + 1 << $1 : $0 }
+        return Int(Double(most).readable())
+    }
+}

@@ -1,0 +1,15 @@
+/// A run as its workers get it: the kind of data with its configuration, and what only the reader of this configuration can tell.
+package struct Job {
+    let kind: any DataKind
+    /// All keys, for the report.
+    let yaml: String
+    /// The keys that decide what is computed, for the checkpoints.
+    let canonicalText: String
+    /// Writes what other commands need to know about the networks to the run folder.
+    let recordNetwork: () throws -> Void
+
+    package init(_ kind: any DataKind, yaml: String, canonicalText: String, recordNetwork: @escaping () throws -> Void)
+    {
+        (self.kind, self.yaml, self.canonicalText, self.recordNetwork) = (kind, yaml, canonicalText, recordNetwork)
+    }
+}

@@ -1,0 +1,378 @@
+import DMDDiffusion
+package import DMDFiles
+package import DMDModels
+package import Foundation
+
+/// Turns the numbers of a data set into those that a network learns well, and back.
+///
+/// It is stored with the weights, so that a student returns what the data set has: energies, and not standard
+/// deviations. The optional properties are missing in the files of versions up to 4662535.
+package struct ArrayTransform: Sendable, Equatable, Codable {
+    /// How the values become numbers of the same mean and deviation.
+    package enum Scaling: Sendable, Equatable, Codable {
+        /// Each number has its own curve.
+        case columns(ColumnCurves)
+        /// The values are energies in parts of a detector, such as its layers. The network learns their sum divided by
+        /// the first condition. It also learns the share of each part in the sum, and the share of each value in its
+        /// part. So errors in the many small values do not change the sum.
+        case shares(parts: [Int])
+        /// The same numbers by their ranks, which are standard normal already.
+        case quantiles(ShowerQuantiles)
+        /// Values and conditions stay as they are, for a network that somebody else has trained.
+        case unchanged(ValueLevels)
+        /// x, and ln(1 + x / floor), with one threshold for all numbers. Only stored runs and students have these.
+        case linear, logarithm(floor: Float)
+    }
+
+    /// How a configuration names the scaling.
+    package enum Kind: String, Sendable, CaseIterable {
+        case auto, linear, log, shares, sharesByEnergy, quantiles
+        case unchanged = "none"
+
+        /// True if the networks learn how a detector's parts share the energy of a particle.
+        package var dividesEnergy: Bool { [.shares, .sharesByEnergy, .quantiles].contains(self) }
+    }
+
+    /// The names of the data's arrays or columns.
+    package struct Fields: Sendable, Equatable, Codable {
+        package let values: [Field], conditions: [Field]
+
+        package init(values: [Field], conditions: [Field]) { (self.values, self.conditions) = (values, conditions) }
+    }
+
+    /// The sizes of one example in the data.
+    package let sizes: [Int]
+    /// How many numbers each array of conditions has for an example.
+    package let conditionWidths: [Int]
+    package internal(set) var fields: Fields?
+    package let scaling: Scaling
+    /// What follows the curves of `columns`; nil if nothing does.
+    package internal(set) var whitening: Whitening?
+    /// Where an example has each cell of the detector, if its axes are in another order.
+    package let cellPlaces: [Int]?
+    /// Smaller values in the network's examples become 0. This is half of the smallest positive value in the data. Nil
+    /// for `columns`, and if the data have negative values.
+    let threshold: Float?
+    /// Smaller cells of the data count as empty, because float32 cannot hold their ratio to a shower.
+    package let negligible: Float?
+    /// What ``Kind/sharesByEnergy`` does before the numbers get the same mean and deviation. Cells then enter as the roots of
+    /// their shares. Nil for the other kinds.
+    let energyDependence: EnergyDependence?
+    let values: Spread
+    /// The first step of the conditions, to float32.
+    package internal(set) var conditionColumns: [ConditionColumn]?
+    /// The second step: true for those that enter as their logarithms.
+    let areLogarithms: [Bool]
+    let conditions: Spread
+
+    /// Logarithms are at most this large. Only an untrained network goes further, and exponentials would overflow.
+    static let mostLogarithm: Float = 40
+    /// Shares enter as ln(1 + share / floor). A layer can have a small share in a shower of high energy, and its energy
+    /// still matters.
+    private static let layerFloor: Float = 1e-6, cellFloor: Float = 1e-3
+    static let emptyShare: Float = 1e-9, emptySlope: Float = 10
+
+    /// The mean and the standard deviation of each number.
+    struct Spread: Sendable, Equatable, Codable {
+        let means: [Float], deviations: [Float]
+
+        init(width: Int, deviation: Float = 1) {
+            (means, deviations) = (Array(repeating: 0, count: width), Array(repeating: deviation, count: width))
+        }
+
+        init(_ rows: [[Float]]) {
+            let width = rows.first?.count ?? 0
+            var (sums, squares) = ([Double](repeating: 0, count: width), [Double](repeating: 0, count: width))
+            for row in rows { for index in 0..<width { sums[index] += Double(row[index]) } }
+            let means = sums.map { $0 / Double(rows.count) }
+            for row in rows {
+                for index in 0..<width {
+                    let difference = Double(row[index]) - means[index]
+                    squares[index] += difference * difference
+                }
+            }
+            self.means = means.map { Float($0) }
+            // A number that never changes stays 0, and needs no scale.
+            deviations = squares.map { Float(($0 / Double(rows.count)).squareRoot()) }.map { $0 > 0 ? $0 : 1 }
+        }
+
+        func standard(_ row: [Float]) -> [Float] { row.indices.map { (row[$0] - means[$0]) / deviations[$0] } }
+        func original(_ row: [Float]) -> [Float] { row.indices.map { row[$0] * deviations[$0] + means[$0] } }
+    }
+
+    /// The numbers of an example, and the places of those that a network makes. The others are drawn.
+    package var width: Int { values.means.count }
+    package var networkPlaces: Range<Int> { (layerQuantiles?.order ?? 0)..<width }
+    /// The standard normal numbers for a call of the student: the network's, then those for the drawn numbers.
+    package var noiseCount: Int { networkPlaces.count + LayerChain.noiseCount * networkPlaces.lowerBound }
+    /// How many numbers are known about an example, how many they are with one for each class, and how many a network reads.
+    package var conditionCount: Int { conditionColumns?.count ?? encodedCount }
+    private var encodedCount: Int { conditions.means.count }
+    package var numberCount: Int { encodedCount + (layerQuantiles?.grid.map(LayerNumbers.count(in:)) ?? 0) }
+
+    /// Nil unless the numbers of a shower's total and layers are drawn. The network then makes only those of the cells, and reads
+    /// ``LayerNumbers`` after the conditions.
+    package var layerQuantiles: ShowerQuantiles? {
+        if case .quantiles(let quantiles) = scaling, quantiles.drawsLayers { quantiles } else { nil }
+    }
+
+    /// What unchanged values are clipped to; nil for other transforms.
+    package var bounds: (least: Float, most: Float)? {
+        if case .unchanged(let levels) = scaling { (levels.least, levels.most) } else { nil }
+    }
+
+    /// The width for values of such sizes, before the transform is known.
+    package static func width(_ kind: Kind, sizes: [Int], parts: [Int]) -> Int {
+        sizes.reduce(1, *) + (kind.dividesEnergy ? 1 + parts.count : 0)
+    }
+
+    /// How many numbers such conditions are, with one for each class.
+    package static func numberCount(of conditions: [Field]) -> Int {
+        conditions.reduce(0) { $0 + ($1.words?.count ?? $1.width) }
+    }
+
+    /// True if the first condition is the energy that the values share.
+    package var dividesEnergy: Bool {
+        switch scaling {
+        case .columns, .unchanged, .linear, .logarithm: false
+        case .shares, .quantiles: true
+        }
+    }
+
+    /// True if float32 would change some values, or some conditions, of the data.
+    package var needsFloat64: (values: Bool, conditions: Bool) {
+        var values = false
+        if case .columns(let curves) = scaling, let fields = fields?.values {
+            let areNarrow = inDetectorOrder(fields.flatMap { [Bool](repeating: $0.kind.fitsFloat32, count: $0.width) })
+            values = areNarrow.indices.contains { !areNarrow[$0] && curves.needsFloat64(column: $0) }
+        }
+        return (values, conditionColumns?.contains(where: \.needsFloat64) ?? false)
+    }
+
+    /// What a student takes for each condition.
+    package var conditionLimits: [ConditionLimits] {
+        let names = fields?.conditions.columns
+        let places = (conditionColumns?.map(\.width) ?? areLogarithms.map { _ in 1 }).consecutiveRanges
+        return (0..<conditionCount).map { index in
+            ConditionLimits(
+                name: names?[index].name ?? "condition \(index)", words: names?[index].field.words,
+                conditionColumns?[index],
+                needsPositive: areLogarithms[places[index].lowerBound] || index == 0 && dividesEnergy)
+        }
+    }
+
+    /// The same transform with what the files of earlier versions lack: the names, and the ranges of the conditions.
+    package func completed(fields: Fields, conditionRanges: [ClosedRange<Double>]) -> Self {
+        var transform = self
+        transform.fields = self.fields ?? fields
+        transform.conditionColumns = conditionColumns ?? conditionRanges.map(ConditionColumn.init)
+        return transform
+    }
+
+    /// True if the transform belongs to a network that makes `width` numbers and reads `numberCount`.
+    package func fits(width: Int, numberCount: Int) -> Bool {
+        isIntact && networkPlaces.count == width && self.numberCount == numberCount
+    }
+
+    /// False in a damaged file.
+    package var isIntact: Bool {
+        let numberCount = encodedCount
+        var valueCount = width
+        switch scaling {
+        case .unchanged, .linear, .logarithm: break
+        case .columns(let curves):
+            guard curves.fits(width: width), whitening?.fits(width: width) ?? true else { return false }
+        case .shares(let parts):
+            valueCount -= 1 + parts.count
+            guard parts.allSatisfy({ 1...width ~= $0 }), parts.reduce(0, +) == valueCount else { return false }
+        case .quantiles(let quantiles):
+            guard quantiles.fits(width: width, conditionCount: numberCount) else { return false }
+            valueCount -= quantiles.order
+        }
+        // In a damaged file, a product of sizes may be too large for an integer.
+        func product(_ sizes: [Int]) -> Double { sizes.reduce(1) { $0 * Double(max(0, $1)) } }
+        func fit(_ fields: [Field]?, count: Int) -> Bool {
+            guard let fields else { return true }
+            return fields.allSatisfy { product($0.sizes) > 0 && $0.words?.isEmpty != true }
+                && fields.reduce(0) { $0 + product($1.sizes) } == Double(count)
+                && fields.allSatisfy { field in (field.mask ?? []).allSatisfy { $0.clamped(to: 0..<field.width) == $0 }
+                }
+        }
+        let columns = conditionColumns ?? areLogarithms.map { _ in ConditionColumn(range: 0...0) }
+        return values.deviations.count == width && conditions.deviations.count == numberCount
+            && areLogarithms.count == numberCount && energyDependence?.fits(width: width) ?? true
+            && product(sizes) == Double(valueCount) && cellPlaces.map { $0.sorted() == Array(0..<valueCount) } ?? true
+            && columns.allSatisfy { $0.least <= $0.most && 0 < $0.width && $0.width <= numberCount }
+            && columns.reduce(0) { $0 + $1.width } == numberCount
+            && fit(fields?.values, count: valueCount) && fit(fields?.conditions, count: columns.count)
+    }
+
+    /// The transform as JSON, always the same text.
+    package var json: String { String(decoding: jsonData, as: UTF8.self) }
+
+    package var jsonData: Data {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        guard let data = try? encoder.encode(self) else {
+            preconditionFailure("ArrayTransform: a number is not finite")
+        }
+        return data
+    }
+
+    /// An example's numbers in the order of the detector's cells: layer, angle, radius.
+    package func inDetectorOrder<Number>(_ example: [Number]) -> [Number] { cellPlaces?.map { example[$0] } ?? example }
+}
+
+// MARK: - From the data to a network
+
+extension ArrayTransform {
+    /// The example with this `number` as the network learns it: each number has a mean of 0 and the standard deviation
+    /// `sigmaData`.
+    package func encoded(_ example: [Double], conditions: [Double], number: Int = 0, sigmaData: Float) -> [Float] {
+        let numbers = unwhitened(example, conditions: conditions, number: number, sigmaData: sigmaData)
+        return whitening?.whitened(numbers) ?? numbers
+    }
+
+    /// The same before the ``whitening``.
+    func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
+        let example = inDetectorOrder(example)
+        if case .unchanged = scaling { return example.map { Float($0) } }
+        if case .columns(let curves) = scaling { return curves.encoded(example, number: number, sigmaData: sigmaData) }
+        let energy = Float(conditions.first ?? 1)
+        let numbers = Self.scaled(
+            Self.cells(example, negligible: negligible), scaling, energy: energy, hasRoots: energyDependence != nil)
+        return values.standard(energyDependence?.standard(numbers, energy: energy) ?? numbers).map { $0 * sigmaData }
+    }
+
+    /// The conditions of an example as a network reads them: each number has a mean of 0 and a deviation of 1.
+    package func encoded(conditions row: [Double]) -> [Float] {
+        conditions.standard(Self.scaled(Self.narrowed(row, conditionColumns), areLogarithms))
+    }
+
+    /// All that a network reads about an example, whose `drawn` numbers are those before the ``networkPlaces``.
+    package func known(conditions row: [Double], drawn: some Sequence<Float>, sigmaData: Float) -> [Float] {
+        encoded(conditions: row)
+            + (layerQuantiles?.layerNumbers(drawn.map { $0 / sigmaData }, energy: Float(row[0])) ?? [])
+    }
+
+    static func narrowed(_ conditions: [Double], _ columns: [ConditionColumn]?) -> [Float] {
+        columns.map { zip($0, conditions).flatMap { $0.narrowed($1) } } ?? conditions.map { Float($0) }
+    }
+
+    static func scaled(_ conditions: [Float], _ areLogarithms: [Bool]) -> [Float] {
+        zip(conditions, areLogarithms).map { $1 ? log($0) : $0 }
+    }
+
+    static func cells(_ example: [Double], negligible: Float?) -> [Float] {
+        example.map { Float($0) < negligible ?? -.infinity ? 0 : Float($0) }
+    }
+
+    /// Numbers after the scaling, but before all get the same mean and deviation.
+    static func scaled(_ example: [Float], _ scaling: Scaling, energy: Float, hasRoots: Bool) -> [Float] {
+        switch scaling {
+        case .columns: preconditionFailure("ArrayTransform: curves work in float64")
+        case .linear, .unchanged: return example
+        case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
+        case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
+        case .shares(let parts):
+            let cells = parts.consecutiveRanges.map { example[$0] }
+            let sums = cells.map { $0.reduce(0, +) }
+            let total = sums.reduce(0, +)
+            return [total / energy] + shares(sums, of: total, layerFloor)
+                + zip(cells, sums).flatMap { cells, sum in
+                    hasRoots
+                        ? cells.map { sum > 0 ? ($0 / sum).squareRoot() : 0 } : shares(cells, of: sum, cellFloor)
+                }
+        }
+    }
+
+    private static func shares(_ parts: some Sequence<Float>, of sum: Float, _ floor: Float) -> [Float] {
+        parts.map { sum > 0 ? log(1 + $0 / sum / floor) : 0 }
+    }
+}
+
+// MARK: - From a network to the data
+
+extension ArrayTransform {
+    /// The numbers before the ``networkPlaces``, for the noise after the network's.
+    package func drawn(_ noise: [Float], conditions: [Double], sigmaData: Float) -> [Float] {
+        layerQuantiles?.drawn(noise, energy: Float(conditions[0]), others: encoded(conditions: conditions)[1...]).map {
+            $0 * sigmaData
+        } ?? []
+    }
+
+    /// Turns a network's numbers into an example with the units and the order of the data. `conditions` have these units too.
+    package func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        decoded(unwhitened: whitening?.restored(row) ?? row, conditions: conditions, sigmaData: sigmaData)
+    }
+
+    /// The way from a network's numbers to values that can be compared between places; nil if they are such already.
+    package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
+        if case .unchanged(let levels) = scaling { return levels.observe }
+        guard case .columns(let curves) = scaling else { return nil }
+        let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
+        return { row in
+            let (values, slopes) = curves.warpedValues(
+                whitening?.restored(row) ?? row, sigmaData: sigmaData, units: units, rounds: true)
+            return Observation(values) {
+                let gradient = zip($0, slopes).map(*)
+                return whitening?.gradient(ofRestored: gradient) ?? gradient
+            }
+        }
+    }
+
+    func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
+        let cells =
+            if case .columns(let curves) = scaling {
+                curves.decoded(row, sigmaData: sigmaData)
+            } else {
+                decoded(values.original(row.map { $0 / sigmaData }), energy: Float(conditions.first ?? 1)).map(
+                    Double.init)
+            }
+        guard let cellPlaces else { return cells }
+        var example = cells
+        for (cell, place) in zip(cells, cellPlaces) { example[place] = cell }
+        return example
+    }
+
+    private func decoded(_ standard: [Float], energy: Float) -> [Float] {
+        let numbers = energyDependence?.original(standard, energy: energy) ?? standard
+        func cut(_ value: Float) -> Float { threshold.map { value < $0 ? 0 : value } ?? value }
+        switch scaling {
+        case .columns: preconditionFailure("ArrayTransform: curves work in float64")
+        case .linear, .unchanged: return numbers.map(cut)
+        case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
+        case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy)
+        case .shares(let parts):
+            let total = max(0, numbers[0]) * energy
+            let energies = Self.filled(total, numbers[1...parts.count].map(Self.share))
+            var first = 1 + parts.count
+            return zip(parts, energies).flatMap { count, energy in
+                defer { first += count }
+                let shares = numbers[first..<first + count].map(energyDependence == nil ? Self.share : Self.square)
+                let cells = Self.filled(energy, shares)
+                // The energy of values below the threshold goes to the other cells.
+                let kept = cells.map(cut)
+                let sum = kept.reduce(0, +)
+                return sum > 0 ? kept.map { $0 * energy / sum } : kept
+            }
+        }
+    }
+
+    /// The share whose logarithm a network has made, in units of the floor.
+    private static func share(_ logarithm: Float) -> Float { max(0, exp(min(mostLogarithm, logarithm)) - 1) }
+
+    /// The share whose root a network has made. Below 0, the cell is empty. If all cells of a layer are, the second term
+    /// gives the layer's energy to the cell that is nearest to 0.
+    private static func square(_ root: Float) -> Float {
+        let positive = max(0, root)
+        return positive * positive + emptyShare * exp(emptySlope * min(0, root))
+    }
+
+    /// Divides an energy in proportion to `shares`, which need not add up to 1.
+    private static func filled(_ energy: Float, _ shares: [Float]) -> [Float] {
+        let sum = shares.reduce(0, +)
+        return shares.map { sum > 0 ? $0 / sum * energy : 0 }
+    }
+}

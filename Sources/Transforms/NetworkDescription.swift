@@ -1,0 +1,107 @@
+package import DMDFiles
+package import DMDModels
+import Foundation
+
+/// The description of a network in the free text of its file of weights. It is enough to build the network again.
+package struct NetworkDescription: Equatable {
+    /// The shape of the network. JSON under the key `network`.
+    package let network: NetworkConfiguration
+    /// The noise levels of a student's calls, descending. JSON under the key `student.sigmas`; nil for other networks.
+    package let studentSigmas: [Double]?
+    /// The autoencoder that turns the network's images into pictures: `taef2`, or the path of a file. Text under the
+    /// key `autoencoder`; nil if the images are pictures.
+    package let autoencoder: String?
+    /// Turns the network's numbers into those of the data. JSON under the key `transform`; nil for images.
+    package let transform: ArrayTransform?
+
+    package init(
+        _ network: NetworkConfiguration, studentSigmas: [Double]? = nil, autoencoder: String? = nil,
+        transform: ArrayTransform? = nil
+    ) {
+        (self.network, self.studentSigmas, self.autoencoder) = (network, studentSigmas, autoencoder)
+        self.transform = transform
+    }
+
+    private static let sigmasKey = "student.sigmas"
+    private static let autoencoderKey = "autoencoder"
+    private static let transformKey = "transform"
+
+    /// The description as free text of a safetensors file.
+    package var metadata: [String: String] {
+        var metadata = [SafetensorsFile.networkKey: network.json]
+        metadata[Self.sigmasKey] = studentSigmas.map(sortedJSON)
+        metadata[Self.autoencoderKey] = autoencoder
+        metadata[Self.transformKey] = transform?.json
+        return metadata
+    }
+
+    /// Reads the description of an open file.
+    ///
+    /// Throws `CheckpointError.mismatch` if the file has none, or one that cannot be read.
+    package init(_ file: SafetensorsFile) throws(CheckpointError) {
+        func value<Value>(_ key: String, _ decode: (Data) throws -> Value) throws(CheckpointError) -> Value? {
+            guard let text = file.metadata[key] else { return nil }
+            do {
+                return try decode(Data(text.utf8))
+            } catch {
+                throw .mismatch(path: file.path, reason: "its description of the network is damaged at \(key): \(text)")
+            }
+        }
+        let keys = ConfigurationLines(file.metadata[SafetensorsFile.configurationKey] ?? "")
+        guard
+            let network = try value(SafetensorsFile.networkKey, NetworkConfiguration.init(json:))
+                ?? keys.network.flatMap({ try? NetworkConfiguration(json: $0) })
+        else {
+            let isLoRA = file.entries.keys.contains { $0.contains("lora_") }
+            throw .mismatch(
+                path: file.path,
+                reason: isLoRA
+                    ? "it is a LoRA file, which dmd2 cannot draw with; name the run, or the folder of a model"
+                    : "it does not describe its network; write it with dmd2 checkpoint export, or name the folder of a model"
+            )
+        }
+        let isFormerStudent = file.metadata[SafetensorsFile.networkKey] == nil && file.metadata["role"] == "student"
+        let sigmas =
+            try value(Self.sigmasKey) { try JSONDecoder().decode([Double].self, from: $0) }
+            ?? (isFormerStudent ? keys.studentSigmas : nil)
+        let transform = try value(Self.transformKey) { try JSONDecoder().decode(ArrayTransform.self, from: $0) }
+        guard transform?.fits(width: network.imageChannels, numberCount: network.numberCount) ?? true else {
+            throw .mismatch(path: file.path, reason: "its transform belongs to another network")
+        }
+        self.init(
+            network, studentSigmas: sigmas, autoencoder: file.metadata[Self.autoencoderKey], transform: transform)
+    }
+
+}
+
+/// The configuration of a run as a file of weights has it: a line `section.key: value` for each key.
+private struct ConfigurationLines {
+    private let values: [String: Any]
+
+    init(_ text: String) {
+        let lines = text.split(separator: "\n").compactMap { line -> (String, Any)? in
+            guard let colon = line.firstRange(of: ": ") else { return nil }
+            let value = line[colon.upperBound...]
+            // Numbers, lists and words such as `true` are JSON, and names are not.
+            let json = try? JSONSerialization.jsonObject(with: Data(value.utf8), options: .fragmentsAllowed)
+            return (String(line[..<colon.lowerBound]), json ?? String(value))
+        }
+        values = Dictionary(lines) { first, _ in first }
+    }
+
+    /// The JSON of a `NetworkConfiguration`; nil if the lines do not describe one.
+    var network: Data? {
+        guard let backbone = values["network.type"] else { return nil }
+        var network: [String: Any] = ["backbone": backbone]
+        for (key, value) in values where key.hasPrefix("network.") {
+            network[String(key.dropFirst("network.".count))] = value
+        }
+        for name in ["resolution", "imageChannels", "classes"] { network[name] = values["data." + name] }
+        return try? JSONSerialization.data(withJSONObject: network)
+    }
+
+    /// The noise levels of the student's calls.
+    var studentSigmas: [Double]? {
+        (values["distil.studentSigmas"] as? [Any])?.compactMap { ($0 as? NSNumber)?.doubleValue }
+    }
+}
