@@ -71,7 +71,7 @@ let package = Package(
         .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
     ],
     targets: [
-        // Level 0: C libraries
+        // C libraries
         cLibrary("OpenMPI", pkgConfig: "ompi-c"),
         cLibrary("ZeroMQ"),
         cLibrary("OpenBLAS"),
@@ -92,12 +92,11 @@ let package = Package(
         cLibrary("Malloc"),
         cLibrary("PJRT"),
         cLibrary("XGBoost"),
-        // Level 1
+        // Foundations. A module imports only those before it.
         module("Devices", ["CDMDPJRT"], plainSettings),
         module("Kernels", ["DMDDevices", "CDMDOpenBLAS", "CDMDOneDNN", "CDMDOpenMP", "CDMDVector"], hotSettings),
         module("Coordination", [], safeSettings),
         module("Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF"], plainSettings),
-        // Level 2
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
         module(
             "Datasets",
@@ -107,21 +106,19 @@ let package = Package(
             "Runs",
             ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams] + nio,
             plainSettings),
-        // Level 3
+        // The method and the networks
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "CDMDXGBoost"], hotSettings),
-        module("ONNX", ["DMDTensors", "DMDKernels", "DMDFiles"]),
-        // Level 4
+        module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
         module(
             "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
-        // Level 5
         module("Published", ["DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion"], hotSettings),
         module(
             "Transforms",
             ["DMDONNX", "DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion", "DMDDevices"], hotSettings),
-        // Level 6: what other packages use, and the run
+        // What other packages use, and the run
         module(
             "Library",
             ["DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
@@ -137,30 +134,46 @@ let package = Package(
                 "DMDKernels", "DMDDevices", "DMDDatasets", "DMDONNX", "DMDRuns", "DMDFiles", "DMDCommunication",
                 "DMDCoordination", yams, logging,
             ]),
-        // Level 7
+        // The applications
+        module(
+            "Rules",
+            [
+                "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDRuns", "DMDTensors", "DMDTraining",
+                "DMDTransforms", "DMDModels",
+            ]),
+        module(
+            "Arrays",
+            [
+                "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles", "DMDLibrary", "DMDONNX",
+                "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
+            ]),
+        module(
+            "Showers",
+            [
+                "DMDArrays", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles",
+                "DMDKernels", "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
+            ], hotSettings),
         module(
             "Applications",
             [
-                "DMDONNX", "DMDPublished", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
-                "DMDLibrary", "DMDKernels", "DMDFiles", "DMDEvaluation", "DMDDiffusion", "DMDDatasets",
-                "DMDCoordination", logging,
+                "DMDONNX", "DMDPublished", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDArrays",
+                "DMDRules", "DMDShowers", "DMDModels", "DMDLibrary", "DMDKernels", "DMDFiles", "DMDEvaluation",
+                "DMDDiffusion", "DMDDatasets", "DMDCoordination", logging,
             ]),
-        // Level 8
         module(
             "Forecasts",
             [
                 "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels", "DMDEvaluation",
                 "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
             ]),
-        // Level 9
         module(
             "Recipe",
             [
-                "DMDForecasts", "DMDTraining", "DMDTransforms", "DMDApplications", "DMDPublished", "DMDModels",
-                "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
-                "DMDCommunication", "DMDCoordination",
+                "DMDForecasts", "DMDTraining", "DMDTransforms", "DMDApplications", "DMDPublished", "DMDArrays",
+                "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns",
+                "DMDFiles", "DMDCoordination",
             ]),
-        // Level 10
+        // The programs
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
         program(
             "dmd2-coordinator",
@@ -169,8 +182,8 @@ let package = Package(
             "dmd2-worker",
             [
                 "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms",
-                "DMDApplications", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
-                "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
+                "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers", "DMDModels", "DMDDiffusion", "DMDTensors",
+                "DMDKernels", "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
                 argumentParser, logging, subprocess, systemPackage,
             ], settings),
         // Tests, in the order of the modules, and what several of them need
@@ -213,31 +226,33 @@ let package = Package(
         tests(
             "Training",
             [
-                "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms", "DMDApplications", "DMDModels",
-                "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
-                "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport", logging,
+                "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms", "DMDApplications", "DMDArrays",
+                "DMDShowers", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets",
+                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
+                "DMDTrainingTestSupport", logging,
             ]),
+        tests("Showers", ["DMDTraining", "DMDTensors", "DMDShowers", "DMDRuns", "DMDDatasets", "DMDArrays"]),
         tests(
             "Recipe",
             [
-                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDModels", "DMDDiffusion",
-                "DMDTensors", "DMDKernels", "DMDDevices", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
-                "DMDTestSupport", "DMDTrainingTestSupport",
+                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers",
+                "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDRuns", "DMDFiles",
+                "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(
             "dmd2-worker",
             [
-                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDModels", "DMDDiffusion",
-                "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
-                "DMDTrainingTestSupport", logging,
+                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDModels",
+                "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication",
+                "DMDCoordination", "DMDTrainingTestSupport", logging,
             ]),
         tests(
             "Extension",
             [
                 "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDApplications",
-                "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles",
-                "DMDCommunication", "DMDTrainingTestSupport", logging,
+                "DMDRecipe", "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets",
+                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
             ]),
         tests(
             "Integration",

@@ -1,4 +1,6 @@
+import DMDArrays
 import DMDRuns
+import DMDShowers
 package import DMDTraining
 import Synchronization
 
@@ -6,7 +8,7 @@ import Synchronization
 package enum DataKinds {
     /// The first kind that matches is taken. Class images match everything that no other kind does.
     private static let registered = Mutex<[any DataKind.Type]>([
-        ArrayKind.self, PointKind.self, PipelineKind.self, CaptionKind.self, ClassImageKind.self,
+        ShowerKind.self, PlainArrayKind.self, PointKind.self, PipelineKind.self, CaptionKind.self, ClassImageKind.self,
     ])
 
     package static var all: [any DataKind.Type] { registered.withLock { $0 } }

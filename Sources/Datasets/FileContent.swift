@@ -118,7 +118,7 @@ package enum DataFile {
     package static func isFolder(_ path: String) -> Bool { DurableFolder.isFolder(path) }
 
     /// The whole file at `path`.
-    static func bytes(path: String) throws(DatasetError) -> [UInt8] {
+    package static func bytes(path: String) throws(DatasetError) -> [UInt8] {
         guard access(path, R_OK) == 0 else { throw .unreadable(path: path, reason: systemErrorText()) }
         guard let file = FileManager.default.contents(atPath: path) else {
             throw .unreadable(path: path, reason: "not a file")

@@ -26,7 +26,7 @@ package struct Denoiser: Sendable {
         }
 
         /// What noise of this level lacks of the deviation of noisy data.
-        package func gain(at sigma: Float) -> Float { (deviation * deviation + sigma * sigma).squareRoot() - sigma }
+        func gain(at sigma: Float) -> Float { (deviation * deviation + sigma * sigma).squareRoot() - sigma }
     }
 
     /// A first guess of the images of a condition, and their deviation about it. Samples start there, so they can start at a lower

@@ -1,36 +1,21 @@
 package import DMDTensors
 import Glibc
 
-/// Draws with a distilled student: one call of the network at each of its noise levels. Before each further call, the
-/// last images get new noise of the next level.
+/// Draws with a distilled student, as its ``StudentForm`` says.
 ///
-/// Formula (Yin et al. 2024, section 4.4): x_0 = s_0 z (``startScale``); y_k = D(x_k; s_k); x_k+1 = y_k +
-/// s_k+1 e_k+1; the image is the last y. One level makes a one-step student. x_0 also gets any baseline, and
-/// (mean + gain u·z) u for each u of ``Denoiser/startPatterns``.
-///
-/// The caller gives the noise by its number: 0 is z, and k ≥ 1 is e_k. It has unit variance and the images' shape.
+/// The caller gives the noise of each call by its number. It has unit variance and the images' shape.
 package struct StudentSampler: Sendable {
     private let denoiser: Denoiser
-    /// The noise level of each call, in units of pixel value in -1...1.
-    package let sigmas: [Float]
+    private let form: StudentForm
     private let guidance: Float
 
-    /// `sigmas` are the levels the student was trained at. `guidance` is the scale of
-    /// ``Denoiser/guided(_:sigma:condition:scale:_:)``; few students need it.
-    ///
-    /// Traps: if the list is empty or does not descend strictly.
+    /// `guidance` is the scale of ``Denoiser/guided(_:sigma:condition:scale:_:)``; few students need it.
     package init(denoiser: Denoiser, sigmas: [Float], guidance: Float = 1) {
-        precondition(
-            !sigmas.isEmpty && zip(sigmas, sigmas.dropFirst()).allSatisfy { $0 > $1 },
-            "StudentSampler: the noise levels \(sigmas) do not descend")
-        (self.denoiser, self.sigmas, self.guidance) = (denoiser.ofStudent, sigmas.map(denoiser.known), guidance)
+        (self.denoiser, form, self.guidance) = (denoiser.ofStudent, StudentForm(denoiser, sigmas: sigmas), guidance)
     }
 
-    /// The factor of z in x_0.
-    package var startScale: Float {
-        denoiser.baseline == nil && denoiser.startPatterns.isEmpty
-            ? denoiser.preconditioning.start(sigmas[0]) : sigmas[0]
-    }
+    /// The noise level of each call, in units of pixel value in -1...1.
+    package var sigmas: [Float] { form.sigmas }
 
     /// The network calls for one image.
     package var networkCalls: Int { sigmas.count * (guidance == 1 ? 1 : 2) }
@@ -72,12 +57,10 @@ package struct StudentSampler: Sendable {
     }
 
     private func start(_ z: Variable) -> Variable {
-        let (count, patterns) = (z.shape[0], denoiser.startPatterns)
-        let white = scale(z, bySample: [Float](repeating: startScale, count: count))
+        let (count, patterns) = (z.shape[0], form.patterns)
+        let white = scale(z, bySample: [Float](repeating: form.calls[0].noise, count: count))
         guard let width = patterns.first?.direction.count else { return white }
-        let rows = patterns.flatMap { pattern in
-            pattern.direction.map { [gain = pattern.gain(at: sigmas[0])] in gain * $0 }
-        }
+        let rows = patterns.flatMap { pattern in pattern.direction.map { pattern.gain * $0 } }
         let amounts = linear(
             reshape(z, Shape(count, width)),
             weight: Variable(Tensor(rows, Shape(patterns.count, width))),

@@ -91,11 +91,11 @@ package enum TwoSampleClassifier {
 }
 
 /// The area under the ROC curve: the probability that a positive has a higher score than a negative.
-struct ROCArea {
-    let value: Double
+package struct ROCArea {
+    package let value: Double
     let variance: Double
 
-    init(negatives: [Float], positives: [Float]) {
+    package init(negatives: [Float], positives: [Float]) {
         let (negatives, positives) = (negatives.sorted(), positives.sorted())
         var (below, notAbove, sum) = (0, 0, 0.0)
         for score in positives {

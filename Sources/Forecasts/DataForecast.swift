@@ -15,8 +15,8 @@ package struct DataForecast: Sendable {
     package var evaluated: Int, shown = 0
     /// Seconds in which an autoencoder decodes the examples for a report.
     package var decodingSeconds = 0.0
-    /// Seconds in which one rank would compare the drawn examples with the data.
-    package var comparisonSeconds = 0.0
+    /// The kind's own tests: the seconds of one rank for an example, and how many examples they need and can have.
+    package var comparison = (seconds: 0.0, fewest: 0, most: 0)
     /// Nil if these data get no verdict.
     package var judging: JudgingPlan? { bytes.judging }
     /// Seconds in which one process prepares all data. 0 if the run needs no preparation.
@@ -32,7 +32,8 @@ package struct DataForecast: Sendable {
         bytes = configuration.kind.dataBytes(of: examples)
         count = examples.count
         evaluated = kind.evaluatedCount(of: examples)
-        comparisonSeconds = try kind.comparisonSeconds(count: count)
+        let heldOut = max(1, min(evaluated, count / 5))
+        comparison = (try kind.comparisonSeconds(count: count) / Double(heldOut), kind.fewestCompared, heldOut)
         shown = try kind.sampleSheet(of: examples)?.rows.count ?? 0
         if !configuration.data.autoencoder.isEmpty, shown > 0 {
             let latents = Tensor(repeating: 0, Denoiser(configuration.network).shape(1))
@@ -45,6 +46,10 @@ package struct DataForecast: Sendable {
                 try $0 + Self.seconds($1)
             }
         }
+    }
+
+    func comparisonSeconds(examples: Int) -> Double {
+        examples < comparison.fewest ? 0 : Double(min(examples, comparison.most)) * comparison.seconds
     }
 
     /// The seconds in which one process would make all files of a part.

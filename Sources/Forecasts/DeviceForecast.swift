@@ -3,7 +3,6 @@ import DMDCommunication
 import DMDCoordination
 import DMDDevices
 import DMDDiffusion
-import DMDModels
 import DMDRuns
 import DMDTensors
 package import DMDTraining

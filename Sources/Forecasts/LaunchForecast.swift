@@ -1,10 +1,8 @@
+import DMDApplications
 package import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
-import DMDKernels
-import DMDModels
 import DMDRuns
-import DMDTensors
 package import DMDTraining
 
 /// The memory and the speed of a configuration's launches, for several numbers of ranks.
@@ -40,9 +38,11 @@ package struct LaunchForecast: Encodable, Sendable {
         package let distil_hours: Double
         package let teacher_hours: Double
         /// All stages of the run, in order, and their sum.
-        package let stages: [StageForecast]
+        package let stages: [Stage]
         package let run_seconds: Double
     }
+
+    package struct Stage: Encodable, Sendable { package let stage: String, seconds: Double }
 
     /// The memory of one rank for one network and use, in the launch with the fewest ranks.
     package struct Part: Encodable, Sendable {
@@ -82,10 +82,11 @@ package struct LaunchForecast: Encodable, Sendable {
         let aloneSeconds = cycle(1).seconds
         launches = ranks.map { count in
             let cycle = cycle(count)
-            let stages = times.stages(ranks: count, data)
-            func hours(_ stage: RunStage) -> Double {
-                (stages.first { $0.stage == stage.rawValue }?.seconds ?? 0) / 3600
+            let pace = times.pace(ranks: count, data)
+            let stages = RunStage.allCases.filter(StagePlan(configuration).contains).map {
+                Stage(stage: $0.rawValue, seconds: pace.seconds(of: $0, configuration))
             }
+            func hours(_ stage: RunStage) -> Double { pace.seconds(of: stage, configuration) / 3600 }
             let rankBytes = MemoryForecast(
                 configuration, work, ranks: count, ranksPerNode: connection.ranksPerNode, dataBytes: data.bytes
             ).total
@@ -100,7 +101,7 @@ package struct LaunchForecast: Encodable, Sendable {
                 passes_seconds: cycle.passes, update_seconds: cycle.updates, reduction_seconds: cycle.reductions,
                 efficiency: aloneSeconds / cycle.seconds / Double(count),
                 images_per_second: Double(settings.ratio.typical * settings.batch) / cycle.seconds,
-                teacher_step_seconds: configuration.teacher.isGiven ? 0 : times.teacherStep(ranks: count).seconds,
+                teacher_step_seconds: max(0, pace.teacher - Pace.updateSeconds),
                 distil_hours: hours(.distil), teacher_hours: hours(.teacher), stages: stages,
                 run_seconds: stages.reduce(0) { $0 + $1.seconds })
         }

@@ -27,7 +27,7 @@ struct RunTimes {
         }
     }
 
-    let configuration: RunConfiguration
+    private let configuration: RunConfiguration
     private let work: StepWork
     private let rates: KernelRates
     private let connection: Interconnect
@@ -79,25 +79,30 @@ struct RunTimes {
         }
     }
 
-    /// An update of the teacher, in its own training.
-    func teacherStep(ranks: Int) -> Step {
-        steps(of: .teacher, [.single: 1], microbatches: configuration.teacher.microbatches, ranks: ranks)
-    }
-
-    /// An update of the classifier.
-    func classifierStep(ranks: Int) -> Step {
-        steps(of: .classifier, [.single: 1], microbatches: configuration.classifier.microbatches, ranks: ranks)
-    }
-
-    /// An update of the student while it imitates the teacher, with its share of the teacher's samples.
-    func imitationStep(ranks: Int) -> Step {
-        let microbatches = configuration.distil.microbatches
-        var step = steps(of: .imitate, [.single: 1], microbatches: microbatches, ranks: ranks)
-        let count = max(1, configuration.imitate.steps)
-        let drawingShare = Double(configuration.imitate.drawnBatches(inSteps: count)) / Double(count)
-        let calls = drawingShare * Double(configuration.imitationSampler.networkCalls)
-        step.passes += crowding(ranks) * own(microbatches, ranks) * calls * seconds[.studentCall, default: 0]
-        return step
+    /// The seconds of the steps and calls on so many ranks.
+    func pace(ranks: Int, _ data: DataForecast) -> Pace {
+        let (distil, batch) = (configuration.distil, configuration.evaluate.batch)
+        func step(_ stage: RunStage, microbatches: Int) -> Double {
+            guard work.stages.contains(where: { $0.name == stage.rawValue }) else { return 0 }
+            return steps(of: stage, [.single: 1], microbatches: microbatches, ranks: ranks).seconds + Pace.updateSeconds
+        }
+        func updates(student: Int, critic: Int) -> Double {
+            distillation(studentUpdates: student, criticUpdates: critic, ranks: ranks).seconds
+                + Double(student + critic) * Pace.updateSeconds
+        }
+        func example(_ pass: Pass, of count: Int) -> Double {
+            crowding(ranks) * seconds[pass, default: 0] / Double(count * ranks)
+        }
+        var pace = Pace()
+        (pace.ranks, pace.crowding, pace.data) = (ranks, crowding(ranks), data)
+        pace.teacher = step(.teacher, microbatches: configuration.teacher.microbatches)
+        pace.classifier = step(.classifier, microbatches: configuration.classifier.microbatches)
+        pace.imitate = step(.imitate, microbatches: distil.microbatches)
+        pace.distil = updates(student: 1, critic: distil.ratio.typical)
+        pace.criticStep = updates(student: 0, critic: 1)
+        (pace.call, pace.judgement) = (example(.teacherCall, of: batch), example(.judgement, of: batch))
+        pace.studentCall = example(.studentCall, of: distil.batch / distil.microbatches)
+        return pace
     }
 
     /// Some updates of the distillation.
@@ -171,27 +176,13 @@ struct RunTimes {
     }
 
     /// The threads of a machine for each of its cores, but at least 1.
-    func crowding(_ ranks: Int) -> Double {
+    private func crowding(_ ranks: Int) -> Double {
         max(1, Double(min(ranks, connection.ranksPerNode) * threads) / Double(nodeCores))
     }
 
     /// The microbatches of the rank that has the most.
-    func own(_ microbatches: Int, _ ranks: Int) -> Double { Double((microbatches + ranks - 1) / ranks) }
+    private func own(_ microbatches: Int, _ ranks: Int) -> Double { Double((microbatches + ranks - 1) / ranks) }
 
-    /// The seconds in which ranks draw or judge `count` images together, in batches of the evaluation. `calls` says how often
-    /// each pass computes an image.
-    func drawing(images count: Int, ranks: Int, _ calls: [Pass: Int]) -> Double {
-        let batch = configuration.evaluate.batch
-        let batches = (count + batch - 1) / batch
-        // The last batch may be smaller.
-        let own = min(count, (batches + ranks - 1) / ranks * batch)
-        return crowding(ranks)
-            * calls.reduce(0) { sum, call in
-                let images =
-                    call.key == .studentCall ? configuration.distil.batch / configuration.distil.microbatches : batch
-                return sum + Double(call.value * own) * seconds[call.key, default: 0] / Double(images)
-            }
-    }
 }
 
 extension RunConfiguration {

@@ -3,7 +3,6 @@ package import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDKernels
-import DMDModels
 import DMDRuns
 import DMDTensors
 package import DMDTraining

@@ -1,6 +1,5 @@
 package import DMDDiffusion
 package import DMDFiles
-import DMDModels
 import DMDTensors
 import DMDTransforms
 

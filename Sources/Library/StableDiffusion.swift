@@ -1,7 +1,6 @@
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
-import DMDModels
 package import DMDPublished
 import DMDTensors
 

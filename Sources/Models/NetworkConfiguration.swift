@@ -78,7 +78,7 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// Nil is left out of the JSON, so other networks keep their descriptions.
     private var chosenPatch: [Int]?
 
-    /// True if a network of type `rings` has weights for each angle, for showers that are not the same when turned.
+    /// True if a network of type `rings` has weights for each angle, for examples that are not the same when turned.
     package var knowsAngles: Bool {
         get { hasAngleWeights ?? false }
         set { hasAngleWeights = newValue ? true : nil }
@@ -153,6 +153,8 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
 
     /// True if the network reads captions, encoded or not.
     package var readsCaptions: Bool { textChannels > 0 || backbone.family.readsEncodedTexts }
+
+    package var isForeign: Bool { backbone.family.isForeign }
 
     /// True if an image's last column touches the first.
     var wrapsColumns: Bool { periodicAxis > 0 }

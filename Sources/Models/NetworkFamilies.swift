@@ -16,8 +16,6 @@ extension NetworkConfiguration.NetworkType {
     package static let dit = Self(family: DiTFamily())
     /// A lean U-Net for pictures and arrays of any size, with any number of axes.
     package static let grid = Self(family: GridFamily())
-    /// Convolutions over the layers and angles of a shower.
-    package static let rings = Self(family: RingFamily())
 
     /// The U-Net of a Stable Diffusion folder. It can be built once the folder is read.
     package static let stableDiffusion = Self(family: PublishedFamily(name: "stableDiffusion"))
@@ -91,24 +89,22 @@ extension NetworkConfiguration {
         if readsMaps, backbone != .grid {
             return [NetworkFault("network.readsMaps", "is for network.type grid; leave it out")]
         }
-        if directStudent, ![.onnx, .unet2D].contains(backbone) {
-            return [
-                NetworkFault(
-                    "network.directStudent",
-                    "is for an ONNX file or a UNet2DModel; leave it out")
-            ]
-        }
         if case let ends = studentRange.map(Float.init), !ends.isEmpty,
             !(ends.count == 2 && ends[0] < ends[1] && ends.allSatisfy(\.isFinite))
         {
             return [NetworkFault("network.studentRange", "must be [least, most], between -3e38 and 3e38")]
         }
+        let ownStart = [
+            ("directStudent", directStudent), ("studentRange", !studentRange.isEmpty),
+            ("startWaves", !startWaves.isEmpty),
+        ]
+        if !isForeign, let (key, _) = ownStart.first(where: \.1) {
+            return [NetworkFault("network.\(key)", "is for an ONNX file or a UNet2DModel; leave it out")]
+        }
         if let baselineFault { return [baselineFault] }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }
-            if !studentRange.isEmpty { return [NetworkFault("network.studentRange", "\(problem); leave it out")] }
-            if !startWaves.isEmpty { return [NetworkFault("network.startWaves", "\(problem); leave it out")] }
             if prediction == .denoiser { return [NetworkFault("network.prediction", "denoiser \(problem); use edm")] }
             if noiseSchedule.timeForm != .index {
                 return [NetworkFault("network.noiseSchedule", "time \(problem); leave it out")]

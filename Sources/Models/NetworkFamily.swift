@@ -9,6 +9,10 @@ package protocol NetworkFamily: Sendable {
     /// True if the shape of the network comes from the folder of a published model, not from the configuration's keys.
     var isReadFromFolder: Bool { get }
 
+    /// True if such networks are trained elsewhere, and their students run in a sampler of ours. These may have a start and a range of
+    /// their own.
+    var isForeign: Bool { get }
+
     /// True if the network reads texts that pretrained encoders have encoded.
     var readsEncodedTexts: Bool { get }
 
@@ -31,6 +35,7 @@ package protocol NetworkFamily: Sendable {
 
 extension NetworkFamily {
     package var isReadFromFolder: Bool { false }
+    package var isForeign: Bool { false }
     package var readsEncodedTexts: Bool { false }
     package var readsArrays: Bool { false }
     package var readsPatches: Bool { false }

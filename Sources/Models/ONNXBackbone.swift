@@ -41,7 +41,7 @@ struct ONNXBackbone: Backbone {
 
 struct ONNXFamily: NetworkFamily {
     let name = "onnx"
-    let readsArrays = true, hasBFloat16 = false
+    let isForeign = true, readsArrays = true, hasBFloat16 = false
     var network: ONNXNetwork?
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {

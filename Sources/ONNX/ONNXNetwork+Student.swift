@@ -1,21 +1,7 @@
+package import DMDDiffusion
 package import DMDKernels
 package import DMDTensors
 import Foundation
-
-/// One call of a student, in the terms of the user's network. With the baseline b or else 0, and y = b before the first:
-///
-///     x = y + noise · (standard normal numbers);  y = baseline · b + skip · x + output · network(input · x, time, conditions...)
-///
-/// Then y is clipped to `least...most`.
-package struct StudentCall: Sendable, Codable {
-    package let noise: Float, input: Float, time: Float, skip: Float, output: Float
-    package var baseline: Float = 0
-    package var least: Float = -3e38, most: Float = 3e38
-
-    package init(noise: Float, input: Float, time: Float, skip: Float, output: Float) {
-        (self.noise, self.input, self.time, self.skip, self.output) = (noise, input, time, skip, output)
-    }
-}
 
 extension ONNXNetwork {
     /// The inputs of a student's model: `noise`, then `noise1` and so on for further calls, then the conditions.
@@ -26,11 +12,11 @@ extension ONNXNetwork {
     }
 
     /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`. `baseline` reads the
-    /// numbers of all conditions. Each of `patterns` adds (mean + gain direction·noise) direction to the first input.
-    package func studentFile(
-        _ weights: NetworkWeights, calls: [StudentCall], baseline: SparseMap? = nil,
-        patterns: [(direction: [Float], mean: Float, gain: Float)] = [], about: String
-    ) -> [UInt8] {
+    /// numbers of all conditions.
+    package func studentFile(_ weights: NetworkWeights, _ form: StudentForm, baseline: SparseMap?, about: String)
+        -> [UInt8]
+    {
+        let (calls, patterns) = (form.calls, form.patterns)
         var student = graph
         student.producer = "swift-dmd2"
         (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
@@ -55,9 +41,6 @@ extension ONNXNetwork {
             student.nodes.append(Node(constant: array, name))
             return name
         }
-        func times(_ factor: Float, _ x: String, as name: String? = nil) -> String {
-            add("Mul", [x, constant(StoredArray(factor))], as: name)
-        }
         let timeSizes = add(
             "Concat", [add("Shape", ["noise"], ["end": 1]), constant(StoredArray(time.sizes))], ["axis": 0])
         let guess = baseline.map { map in
@@ -73,7 +56,7 @@ extension ONNXNetwork {
                 "Reshape",
                 [add("Sum", terms + [constant(StoredArray(map.offsets, .float32))]), add("Shape", ["noise"])])
         }
-        var examples = guess
+        var start = guess
         if !patterns.isEmpty {
             let directions = constant(
                 StoredArray(patterns.flatMap(\.direction), .float32, sizes: [patterns.count, noisy.width]))
@@ -81,26 +64,27 @@ extension ONNXNetwork {
             let scaled = add("Mul", [along, constant(StoredArray(patterns.map(\.gain), .float32))])
             let amounts = add("Add", [scaled, constant(StoredArray(patterns.map(\.mean), .float32))])
             let coloured = add("Reshape", [add("MatMul", [amounts, directions]), add("Shape", ["noise"])])
-            examples = guess.map { add("Add", [$0, coloured]) } ?? coloured
+            start = guess.map { add("Add", [$0, coloured]) } ?? coloured
         }
-        for (number, call) in calls.enumerated() {
-            func own(_ name: String) -> String { name.isEmpty ? "" : shared[name] ?? "call\(number)/\(name)" }
-            let noise = times(call.noise, student.inputs[number].name)
-            let x = examples.map { add("Add", [$0, noise]) } ?? noise
-            _ = times(call.input, x, as: own(noisy.name))
-            add(
-                "Cast", [add("Expand", [constant(StoredArray(call.time)), timeSizes])], ["to": time.type.rawValue],
-                as: own(time.name))
+        func network(_ number: Int, _ input: String) -> String {
+            func own(_ name: String) -> String {
+                name.isEmpty ? "" : name == noisy.name ? input : shared[name] ?? "call\(number)/\(name)"
+            }
+            let times = add("Expand", [constant(StoredArray(calls[number].time)), timeSizes])
+            add("Cast", [times], ["to": time.type.rawValue], as: own(time.name))
             for var node in graph.nodes.enumerated().flatMap({ repairs[$0] ?? [$1] }) {
                 (node.inputs, node.outputs) = (node.inputs.map(own), node.outputs.map(own))
                 student.nodes.append(node)
             }
-            var y = add("Add", [times(call.skip, x), times(call.output, own(graph.output.name))])
-            if let guess { y = add("Add", [y, times(call.baseline, guess)]) }
-            examples = add(
-                "Clip", [y, constant(StoredArray(call.least)), constant(StoredArray(call.most))],
-                as: number + 1 == calls.count ? "examples" : nil)
+            return own(graph.output.name)
         }
+        func clipped(_ number: Int, _ y: String) -> String {
+            let ends = [calls[number].least, calls[number].most].map { constant(StoredArray($0)) }
+            return add("Clip", [y] + ends, as: number + 1 == calls.count ? "examples" : nil)
+        }
+        _ = form.written(
+            start: start, baseline: guess, times: { add("Mul", [$1, constant(StoredArray($0))]) },
+            plus: { add("Add", [$0, $1]) }, noise: { student.inputs[$0].name }, network: network, clipped: clipped)
         return student.file(about: about)
     }
 }

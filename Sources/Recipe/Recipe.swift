@@ -1,11 +1,13 @@
 import DMDApplications
-import DMDCoordination
+import DMDArrays
+package import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
-import DMDForecasts
+package import DMDForecasts
 import DMDModels
 import DMDPublished
+package import DMDRules
 package import DMDRuns
 import DMDTensors
 package import DMDTraining
@@ -14,20 +16,14 @@ import Foundation
 
 /// A whole configuration for some data and minutes. This is where ``Sizes`` and ``Choices`` meet files and clocks.
 package struct Recipe {
-    package private(set) var run: RunConfiguration
-    /// What was found and chosen: a line each.
-    package private(set) var notes: [String] = []
+    private var draft: Draft
     package private(set) var pace = Pace()
     package private(set) var fingerprint: Fingerprint?
-    /// Why keys have their values, by their names.
-    private var reasons: [String: String] = [:]
 
-    /// What the user has set. It wins over every rule.
-    private let given: RunConfiguration, givenKeys: Set<String>
-    private var givenType: NetworkConfiguration.NetworkType? {
-        givenKeys.contains("network.type") ? given.network.backbone : nil
-    }
-    private let budget: Budget
+    package var run: RunConfiguration { draft.run }
+    package var notes: [String] { draft.notes }
+    private var budget: Budget { draft.budget }
+    private var givenKeys: Set<String> { draft.givenKeys }
 
     /// Where messages say that a wrong key stands.
     private static let location = "the chosen settings"
@@ -75,24 +71,25 @@ package struct Recipe {
             measuring:_:secondsEach:)
     ) throws {
         let start = monotonicSeconds()
-        given = try Self.draft(source: source, overrides: overrides, cores: cores)
-        (run, givenKeys) = (given, Self.keys(of: overrides))
-        budget = Budget(seconds: 60 * minutes, cores: given.launch.threadsOfAllRanks, calls: calls)
-        for key in givenKeys { reasons[key] = "your choice" }
+        let given = try Self.draft(source: source, overrides: overrides, cores: cores)
+        draft = Draft(
+            given, Budget(seconds: 60 * minutes, cores: given.launch.threadsOfAllRanks, calls: calls),
+            givenKeys: Self.keys(of: overrides), schema: RunConfiguration.schema)
         if given.launch.findsHosts(), !givenKeys.contains("launch.ranks") {
             throw CommandFailure(
                 .usage, "on several machines, --minutes needs their cores; add --set launch.ranks=NUMBER")
         }
 
-        let (shape, count) = try surveyData()
+        let survey = try survey(source)
+        let (shape, count) = (survey.shape, survey.count)
         if try !takeTeachersNetwork() {
-            set("the largest network for this time and so many examples") { [budget, givenType] in
-                $0.network = Sizes.network($0.network, type: givenType, shape, count: count, budget, Regime(of: $0))
+            draft.set("the largest network for this time and so many examples") { [budget, type = draft.givenType] in
+                $0.network = Sizes.network($0.network, type: type, shape, count: count, budget, Regime(of: $0.kind))
             }
         }
         try refuse(run.network.faults.map { ($0.key, $0.problem) })
         chooseLaunch(shape) { _ in true }
-        run.imitate.steps = 1
+        draft.run.imitate.steps = 1
         try reload()
 
         let examples = try run.kind.open()
@@ -110,14 +107,14 @@ package struct Recipe {
             throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
         }
         let weightCount = Denoiser(run.network).layout.parameterCount
-        var found = Fingerprint(of: sample.examples, run, weightCount: weightCount)
+        var found = Fingerprint(of: sample.examples, run.kind, weightCount: weightCount)
         found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
         fingerprint = found
-        var choices = Choices(for: run, found, calls: calls, givenKeys: givenKeys)
-        follow(choices)
-        if choices.hasBaseline, let rest = found.guess?.rest {
+        var sized = draft
+        Choices(for: sized, found, sized.run.kind).apply(to: &draft)
+        if !run.network.baseline.channels.isEmpty, let rest = found.guess?.rest {
             let percent = NumberText.figure(100 * rest.deviation / found.spectrum.deviation)
-            notes.append(
+            draft.notes.append(
                 "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
             )
         }
@@ -128,41 +125,36 @@ package struct Recipe {
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
         pace = try timing(run, sample, min(5, budget.seconds / 400))
-        pace.fixed += monotonicSeconds() - start + surveySeconds
-        set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
+        pace.startSeconds += monotonicSeconds() - start + surveySeconds
+        draft.set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
             Sizes.setLengths(
                 &$0, pace, exampleCount: count, mostInMemory: mostJudged, budget, isGiven: givenKeys.contains)
         }
+        pace.data.evaluated = run.kind.evaluatedCount(of: examples)
         // The timing needs the choices, and learning rates may follow from the length that it gives.
-        choices.draft.distil.studentUpdates = run.distil.studentUpdates
-        follow(choices)
-        notes += summary(shape, count: count, weightCount: weightCount)
+        sized.run.distil.studentUpdates = run.distil.studentUpdates
+        Choices(for: sized, found, sized.run.kind).apply(to: &draft)
+        draft.notes += summary(survey, weightCount: weightCount)
+    }
+
+    package var expected: PaceWatch.Expectation {
+        .init(
+            secondsPerStep: pace.seconds(of: .distil, run) / Double(max(1, run.distil.steps)),
+            evaluationSeconds: pace.seconds(of: .evaluate, run))
     }
 
     /// The configuration as a file, with the notes as its comment. It has only the keys that are special.
     package var yaml: String {
         let stated = run.teacher.isONNX ? ["network.prediction", "network.noiseSchedule"] : []
         let keys = run.specialKeys(beside: Set(["run.name", "run.defaults", "data.source", "distil.recipe"] + stated))
-            .filter { !(run.kind is ArrayKind && Self.keysFromArrays.contains($0.name)) }
-        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys, comments: reasons)
-    }
-
-    /// Changes some keys, but none that the user has set.
-    private mutating func set(_ reason: String, _ change: (inout RunConfiguration) -> Void) {
-        let before = run
-        change(&run)
-        run.take(givenKeys.contains, from: given)
-        for key in RunConfiguration.schema where key.write(run) != key.write(before) { reasons[key.name] = reason }
-    }
-
-    private mutating func follow(_ choices: Choices) {
-        for rule in choices.regime.rules { set(rule.reason) { rule.set(&$0, choices) } }
+            .filter { !(run.kind is any ArrayKind && Self.keysFromArrays.contains($0.name)) }
+        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys, comments: draft.reasons)
     }
 
     /// Checks the configuration as a run does, and takes what its files say.
     private mutating func reload() throws(ConfigurationError) {
-        run.take(givenKeys.contains, from: given)
-        run = try RunConfiguration.parse(yaml: yaml, fileName: Self.location)
+        draft.run.take(givenKeys.contains, from: draft.given)
+        draft.run = try RunConfiguration.parse(yaml: yaml, fileName: Self.location)
     }
 
     /// Networks and stages trap on keys that do not fit together, so this comes before they are built.
@@ -176,13 +168,13 @@ package struct Recipe {
 
     /// Sets ranks, threads and batches: the most ranks that are busy and that `fit`, or else the fewest.
     private mutating func chooseLaunch(_ shape: ExampleShape, fit: (RunConfiguration) -> Bool) {
-        let threads = given.launch.threadsPerRank
+        let threads = draft.given.launch.threadsPerRank
         let launches =
             givenKeys.contains("launch.ranks")
-            ? [(ranks: given.launch.ranks, threads: threads)]
+            ? [(ranks: draft.given.launch.ranks, threads: threads)]
             : Sizes.launches(cores: budget.cores, threads: givenKeys.contains("launch.threadsPerRank") ? threads : nil)
         for launch in launches {
-            set("fitted to the cores, the memory and the minutes") { [budget, givenKeys] run in
+            draft.set("fitted to the cores, the memory and the minutes") { [budget, givenKeys] run in
                 (run.launch.ranks, run.launch.threadsPerRank) = launch
                 Sizes.setBatches(&run, shape, budget, isGiven: givenKeys.contains)
             }
@@ -204,15 +196,15 @@ package struct Recipe {
             return limit / 10 * 9 / together - run.rankBytes(ranksPerNode: together, dataBytes: dataBytes)
         }
         let (most, usual) = (run.launch.ranks, run.evaluate.images)
-        set("the fewest for a useful verdict") { $0.evaluate.images = Sizes.fewestJudged }
-        defer { run.evaluate.images = usual }
+        draft.set("the fewest for a useful verdict") { $0.evaluate.images = Sizes.fewestJudged }
+        defer { draft.run.evaluate.images = usual }
         if !hasHosts, spareBytes(run) < 0 {
             chooseLaunch(shape) { spareBytes($0) >= 0 }
             // Settings with more ranks than cores are meant for another machine.
             try run.checkMemory(ranksHere: min(run.launch.ranks, cores), dataBytes: dataBytes)
         }
         if run.launch.ranks < most {
-            notes.append(
+            draft.notes.append(
                 "the memory is too small for \(most) ranks, so the run has \(run.launch.ranks) with \(counted(run.launch.threadsPerRank, "thread")) each"
             )
         }
@@ -223,133 +215,35 @@ package struct Recipe {
 
     // MARK: - Data
 
-    /// Sets the keys that describe the data. Returns the shape and the number of the examples.
-    private mutating func surveyData() throws -> (shape: ExampleShape, count: Int) {
-        guard case .file(let path) = run.data.source else {
-            guard run.data.source == .digits else {
-                throw CommandFailure(
-                    .usage, "\(run.data.source.yaml) is a configuration of its own; leave --minutes out")
-            }
-            return (run.network.exampleShape, try DigitsRecords.embedded().count)
+    /// Lets the kind of the data set the keys that describe them.
+    private mutating func survey(_ source: String) throws -> Survey {
+        guard !run.data.source.isBuiltIn || run.data.source == .digits else {
+            throw CommandFailure(.usage, "\(run.data.source.yaml) is a configuration of its own; leave --minutes out")
         }
-        guard FileManager.default.fileExists(atPath: path) || ArrayFile.isAt(path) else {
+        if case .file(let path) = run.data.source, !FileManager.default.fileExists(atPath: path), !ArrayFile.isAt(path)
+        {
             throw CommandFailure(.inputMissing, "\(path): no such file or folder; --minutes takes the argument as data")
         }
-        switch DataFormat(at: path) {
-        case .arrays: return try surveyArrays(path)
-        case .pictures: return try surveyPictures(PictureSurvey(path: path))
-        case .lmdb, .prompts, .records:
-            throw CommandFailure(
-                .badData,
-                "\(path) is not a table, a file of arrays or a folder of pictures, which --minutes needs; "
-                    + "name other data in data.source of a configuration")
-        }
-    }
-
-    private mutating func surveyArrays(_ path: String) throws -> (shape: ExampleShape, count: Int) {
-        if try run.openGraph(continuesRun: false) == nil { try findShowers(path) }
-        if run.data.values.names.isEmpty,
-            let (names, others) = try ArrayFile.largestArrays(
-                at: path, conditions: run.data.conditions, hints: run.tableHints)
-        {
-            run.data.values.names = names
-            notes.append(
-                "learns \(names.listed()), the largest \(names.count == 1 ? "array" : "arrays")"
-                    + (others.isEmpty
-                        ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions"))
-        }
-        if run.teacher.isONNX {
-            try run.readNamedFiles(continuesRun: false)
-            return (run.network.exampleShape, try run.kind.open().count)
-        }
-        // A network that reads any shape lets the files tell theirs.
-        let hasRings = try run.data.transform == .quantiles && run.data.openCalorimeter()?.grid != nil
-        run.network.backbone = hasRings && [nil, .rings].contains(givenType) ? .rings : .grid
-        run.network.readsMaps = true
-        try ArrayKind.readFiles(into: &run)
-        let isGrid = [nil, .grid].contains(givenType)
-        run.network.readsMaps = run.network.hasMapConditions && isGrid && !run.data.transform.dividesEnergy
-        let isRow =
-            run.data.transform.dividesEnergy && run.network.backbone != .rings && [nil, .mlp].contains(givenType)
-        let shape = isRow ? ExampleShape(arraySizes: [1]) : run.network.exampleShape
-        let examples = try run.kind.open()
-        if let symmetry = try ArrayKind(run).symmetry(of: examples) {
-            set("the showers prefer some angles") { $0.network.knowsAngles = !symmetry.turns }
-            notes.append(
-                (symmetry.turns
-                    ? "the showers are symmetric under rotation about the axis"
-                    : "the showers prefer some angles, so each gets weights of its own")
-                    + (symmetry.mirrors
-                        ? "; they are mirror-symmetric" : "; they lack mirror symmetry, which the network can learn"))
-        }
-        if !run.data.transform.dividesEnergy, !run.teacher.isGiven {
-            let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
-            let values = try examples.examples(some).pixels
-            let shareOfZeros = Double(values.count { $0 == 0 }) / Double(values.count)
-            set("full for tables; less for series and maps, and where many values are 0") {
-                $0.data.whitening = Sizes.whitening(of: shape, shareOfZeros: shareOfZeros)
-            }
-        }
-        return (shape, examples.count)
-    }
-
-    /// Files with the CaloChallenge's arrays hold showers, and their width tells a built-in detector. Showers get their own transform.
-    private mutating func findShowers(_ path: String) throws {
-        if let cells = ArrayFile.cellCountOfShowers(at: path), [[], ["showers"]].contains(run.data.values.names) {
-            let known = Calorimeter.builtIn.first { $0.value.cellCount == cells }?.key
-            if let detector = run.data.calorimeter.isEmpty ? known : run.data.calorimeter {
-                set("the file holds showers") {
-                    ($0.data.values.names, $0.data.conditions, $0.data.calorimeter) = (
-                        ["showers"], ["incident_energies"], detector
-                    )
-                }
-            } else {
-                notes.append(
-                    "these seem to be showers; to get the settings for showers, name the detector's binning file in data.calorimeter"
-                )
-            }
-        }
-        if !run.data.calorimeter.isEmpty {
-            set("showers are learnt by their quantiles") { $0.data.transform = .quantiles }
-        }
-    }
-
-    private mutating func surveyPictures(_ survey: PictureSurvey) throws -> (shape: ExampleShape, count: Int) {
-        let pictures = survey.pictures.spread(atMost: 32).compactMap {
-            (try? $0.picture()).map { (side: min($0.height, $0.width), channels: $0.channels) }
-        }
-        guard !pictures.isEmpty else {
-            throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
-        }
-        let side = pictures.map(\.side).sorted()[pictures.count / 2]
-        set("as the pictures are, at a size that the time allows") { [budget] run in
-            run.network.resolution = Sizes.pictureSide(ofPicturesWith: side, budget)
-            run.network.imageChannels = pictures.map(\.channels).max() ?? 3
-            (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
-            run.network.textChannels = survey.hasCaptions ? 64 : 0
-        }
-        if side > run.network.resolution, !givenKeys.contains("data.resolution") {
-            notes.append(
-                "scales pictures of about \(NumberText.count(side)) pixels a side down to \(run.network.resolution); more minutes "
-                    + "or cores, or --set data.resolution, give larger ones")
-        }
-        return (run.network.exampleShape, survey.pictures.count)
+        _ = try draft.run.openGraph(continuesRun: false)
+        for case let kind as any KindWithRules.Type in DataKinds.all { try kind.recognize(&draft) }
+        guard let kind = run.kind as? any KindWithRules else { throw CommandFailure(noRulesFor: source) }
+        return try type(of: kind).survey(&draft)
     }
 
     /// Takes the network of `teacher.weights`. False if the run trains its teacher, or if the file does not describe it.
     private mutating func takeTeachersNetwork() throws -> Bool {
         guard run.teacher.isGiven else { return false }
-        try run.readNamedFiles(continuesRun: false)
+        try draft.run.readNamedFiles(continuesRun: false)
         if let model = run.teacher.model {
             throw CommandFailure(
                 .usage,
                 "--minutes has no rules for such a teacher; start from the configuration \(model.pipeline.configurationName ?? "that dmd2 config lists for it")"
             )
         }
-        guard run.network.unet2D == nil, !run.teacher.isONNX else { return true }
+        guard run.network.unet2D == nil, run.network.graph == nil else { return true }
         let file = try SafetensorsFile(weights: ShippedWeights.path(of: run.teacher.weights))
         guard let description = try? NetworkDescription(file) else { return false }
-        set("as the teacher has it") {
+        draft.set("as the teacher has it") {
             ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "")
         }
         return true
@@ -357,7 +251,8 @@ package struct Recipe {
 
     // MARK: - Text
 
-    private func summary(_ shape: ExampleShape, count: Int, weightCount: Int) -> [String] {
+    private func summary(_ survey: Survey, weightCount: Int) -> [String] {
+        let shape = survey.shape
         let kind =
             run.network.resolution > 1
             ? "pictures" : ["rows", "series", "maps", "volumes"][min(3, shape.gridSizes.count)]
@@ -370,18 +265,16 @@ package struct Recipe {
             (.teacher, run.teacher.steps), (.classifier, run.classifier.steps), (.imitate, run.imitate.steps),
             (.distil, run.distil.studentUpdates),
         ]
-        let stages = steps.map { (name: $0.rawValue, steps: $1, seconds: pace.seconds(of: $0, steps: $1, run)) }
-        let lengths = stages.filter { $0.seconds > 0 }.map {
-            "\($0) \(NumberText.count($1)) steps in \(NumberText.duration(seconds: $2))"
+        let lengths = steps.filter { pace.seconds(of: $0, steps: $1, run) > 0 }.map {
+            "\($0.rawValue) \(counted($1, "step")) in \(NumberText.duration(seconds: pace.seconds(of: $0, run)))"
         }
-        let total = stages.reduce(pace.fixed) { $0 + $1.seconds }
-        let found =
-            run.data.calorimeter.isEmpty ? "\(kind) of \(size)" : "showers in the calorimeter \(run.data.calorimeter)"
+        let total = RunStage.allCases.reduce(pace.startSeconds) { $0 + pace.seconds(of: $1, run) }
         return [
-            "found \(NumberText.count(count)) \(found)",
+            "found \(NumberText.count(survey.count)) \(survey.description ?? "\(kind) of \(size)")",
             "chose \(run.teacher.isGiven ? "the teacher's" : "a") network of \(NumberText.count(weightCount)) weights (\(run.network.backbone.rawValue)), "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
-            lengths.joined(separator: ", "),
+            (lengths + ["evaluate in \(NumberText.duration(seconds: pace.seconds(of: .evaluate, run)))"]).joined(
+                separator: ", "),
         ]
             + (total > 1.2 * budget.seconds
                 ? ["these minutes are too few: the run will take about \(NumberText.duration(seconds: total))"] : [])

@@ -1,81 +1,20 @@
 import DMDApplications
 import DMDDiffusion
-import DMDForecasts
+package import DMDForecasts
 import DMDKernels
 package import DMDModels
-package import DMDRuns
+package import DMDRules
+import DMDRuns
 import DMDTensors
 package import DMDTraining
-import DMDTransforms
 import Foundation
 
-/// What somebody gives a run.
-package struct Budget: Sendable, Equatable {
-    package let seconds: Double
-    /// The cores of all ranks together.
-    package let cores: Int
-    /// The network calls of the student.
-    package let calls: Int
-
-    package init(seconds: Double, cores: Int, calls: Int = 1) {
-        (self.seconds, self.cores, self.calls) = (seconds, cores, calls)
-    }
-
-    /// The processor time as a multiple of ten minutes on two cores, where the rules were fitted.
-    var scale: Double { seconds * Double(cores) / 1200 }
-}
-
-/// The seconds that the parts of a run take, on all its ranks together.
-package struct Pace: Sendable, Equatable {
-    /// One step of each stage that trains; for `imitate` without the teacher's samples.
-    package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
-    /// One call of the network for one example, and what the classifier takes to describe one.
-    package var call = 0.0, judgement = 0.0
-    /// What does not depend on the lengths of the stages: starting, and preparing the data.
-    package var fixed = 0.0
-    /// The evaluation's tests that belong to the kind of data: their time for one example, and the most that they read.
-    package var comparison = 0.0, mostCompared = 0
-    /// Nil if the data get no verdict.
-    package var judging: JudgingPlan?
-
-    package init() {}
-
-    /// The time of so many steps of a stage; 0 for one that does not train in this run.
-    package func seconds(of stage: RunStage, steps: Int, _ run: RunConfiguration) -> Double {
-        let each =
-            switch stage {
-            case .teacher: teacher
-            case .classifier: classifier
-            case .imitate: imitate
-            case .distil: distil
-            default: 0.0
-            }
-        guard stage == .imitate, each > 0 else { return Double(steps) * each }
-        // The teacher's last samples may serve fewer steps than the others.
-        let samples = run.imitate.drawnBatches(inSteps: steps) * run.distil.batch
-        return Double(steps) * each + Double(samples) * Double(run.imitationSampler.networkCalls) * call
-    }
-}
-
-/// The sizes of a run, as pure functions of its data and its budget: pictures, network, ranks, batches and stages. How it trains is
+/// The sizes of a run, as pure functions of its data and its budget: network, ranks, batches and stages. How it trains is
 /// in its ``Regime``.
 ///
 /// More processor time goes half into a larger network and half into more examples, as compute-optimal training has it (Hoffmann et
 /// al. 2022). The examples in turn go half into larger batches.
 package enum Sizes {
-    // MARK: - Data
-
-    /// The side to which pictures are scaled. Twice the side takes eight times the time. None is enlarged.
-    package static func pictureSide(ofPicturesWith shortestSide: Int, _ budget: Budget) -> Int {
-        let doublings = min(4, max(0, Int(log2(max(1, budget.scale)) / 3)))
-        return min(shortestSide, 32 << doublings)
-    }
-
-    /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in
-    /// the noise that full whitening raises. It also turns empty regions into ripples, which a network must then draw exactly.
-    package static func whitening(of shape: ExampleShape, shareOfZeros: Double) -> Double {
-        shape.gridSizes.isEmpty ? 1 : (60 * (1 - shareOfZeros)).rounded() / 100
-    }
 
     // MARK: - Network
 
@@ -216,7 +155,7 @@ package enum Sizes {
     ) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
         let parts = multiple(of: run.launch.ranks, atLeast: 4)
-        let (work, regime) = (operations(of: Denoiser(run.network)), Regime(of: run))
+        let (work, regime) = (operations(of: Denoiser(run.network)), Regime(of: run.kind))
         let usual = regime.workload(isRow: shape.gridSizes.isEmpty || work < regime.cheapCallOperations)
         let (cost, leastPart) = (max(budget.scale.squareRoot(), work / usual.callOperations), usual.leastMicrobatch)
         let wanted = powerOfTwo(atLeast: 0.7 * usual.batch * (budget.scale / cost).squareRoot())
@@ -254,47 +193,52 @@ package enum Sizes {
         _ run: inout RunConfiguration, _ pace: Pace, exampleCount: Int, mostInMemory: Int = .max, _ budget: Budget,
         isGiven: (_ key: String) -> Bool
     ) {
-        let drawing = pace.call * Double(run.teacherSampler.networkCalls + budget.calls) + 2 * pace.judgement
-        let fewestCompared = Regime.fewestCompared
-        let judging = { [ranks = run.launch.ranks] (images: Int) -> Double in
-            let verdict = pace.judging.map {
-                $0.seconds(images: images, ranks: ranks) + Double($0.furtherCalls(images: images)) * pace.call
-            }
-            let own = Double(images < fewestCompared ? 0 : min(images, pace.mostCompared)) * pace.comparison
-            return Double(images) * drawing + (verdict ?? 0) + own + Double(exampleCount) * pace.judgement
-        }
+        let fewestCompared = pace.data.comparison.fewest
+        let judging = { [run] in pace.evaluationSeconds(examples: $0, run) }
         if !isGiven("evaluate.images") {
             let most = min(exampleCount, mostInMemory, run.network.exampleShape.gridSizes.isEmpty ? 50_000 : 5000)
             // People expect their field's own figures, so these may exceed the share by half.
-            let compares = pace.comparison > 0 && judging(fewestCompared) <= 1.5 * evaluationShare * budget.seconds
+            let compares =
+                pace.data.comparison.seconds > 0 && judging(fewestCompared) <= 1.5 * evaluationShare * budget.seconds
             let least = compares && fewestCompared <= mostInMemory ? fewestCompared : fewestJudged
             run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
-        let evaluation =
-            judging(run.evaluate.images) + Double(10 * run.evaluate.inLoopImages * budget.calls) * pace.call
-        let training = max(0.2 * budget.seconds, budget.seconds - pace.fixed - evaluation)
-        var rest = training
         typealias Count = WritableKeyPath<RunConfiguration, Int>
-        func set(_ stage: RunStage, _ key: String, _ length: Count, _ interval: Count?, share: Double) {
-            let seconds = { [run] in pace.seconds(of: stage, steps: $0, run) }
-            guard seconds(1) > 0 else { return }
-            if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: seconds) }
-            rest -= seconds(run[keyPath: length])
+        let intervals: [RunStage: Count] = [
+            .teacher: \.teacher.checkpointEverySteps, .imitate: \.imitate.checkpointEverySteps,
+            .distil: \.distil.checkpointEverySteps,
+        ]
+        for (stage, interval) in intervals where !isGiven("\(stage.rawValue).checkpointEverySteps") {
             // An imitation's first steps are its dearest, so no interval takes longer than this one.
-            if let interval {
-                run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
-            }
+            let seconds = { [run] in pace.seconds(of: stage, steps: $0, run) }
+            guard seconds(1) > 0 else { continue }
+            run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
         }
-        set(.teacher, "teacher.steps", \.teacher.steps, \.teacher.checkpointEverySteps, share: teacherShare)
+        let before = run
+        func seconds(_ stage: RunStage, _ length: Count, _ steps: Int) -> Double {
+            var trial = before
+            trial[keyPath: length] = steps
+            return pace.seconds(of: stage, trial)
+        }
+        let fixed = [
+            pace.startSeconds, pace.seconds(of: .prepare, run), pace.seconds(of: .pairs, run),
+            seconds(.distil, \.distil.studentUpdates, 0), judging(run.evaluate.images),
+        ]
+        let training = max(0.2 * budget.seconds, fixed.reduce(budget.seconds, -))
+        var rest = training
+        func set(_ stage: RunStage, _ key: String, _ length: Count, share: Double) {
+            func own(_ steps: Int) -> Double { seconds(stage, length, steps) - seconds(stage, length, 0) }
+            guard own(1) > 0 else { return }
+            if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: own) }
+            rest -= own(run[keyPath: length])
+        }
+        set(.teacher, "teacher.steps", \.teacher.steps, share: teacherShare)
         let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
-        set(.classifier, "classifier.steps", \.classifier.steps, nil, share: classifying)
-        let imitating =
-            Regime(of: run).imitationShare ?? (run.imitate.distance == .detail ? detailImitationShare : imitationShare)
-        set(.imitate, "imitate.steps", \.imitate.steps, \.imitate.checkpointEverySteps, share: imitating)
-        set(
-            .distil, "distil.studentUpdates", \.distil.studentUpdates, \.distil.checkpointEverySteps,
-            share: max(0.1, rest / training))
+        set(.classifier, "classifier.steps", \.classifier.steps, share: classifying)
+        let usual = run.imitate.distance == .detail ? detailImitationShare : imitationShare
+        set(.imitate, "imitate.steps", \.imitate.steps, share: Regime(of: run.kind).imitationShare ?? usual)
+        set(.distil, "distil.studentUpdates", \.distil.studentUpdates, share: max(0.1, rest / training))
     }
 
     /// The steps that fit into a time, to two digits, and at least one. They can differ in length, hence the bisection.

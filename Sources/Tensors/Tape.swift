@@ -65,6 +65,10 @@ package struct Variable {
 /// An operation with no tracked input records nothing. A step holds what its backward pass needs and lets go of it as
 /// soon as it has run. Threading: one thread.
 package final class Tape {
+    /// Is called between two layers of a pass, so that the computing thread can do other work. If `open` is not nil,
+    /// only these elements of the gradient can still change.
+    package typealias Observer = (_ open: RangeSet<Int>?) -> Void
+
     private var steps: [() -> Void] = []
     /// The elements of the tracked weights that these steps use. Only a tape with an observer keeps count.
     package private(set) var usedWeights = RangeSet<Int>()
@@ -73,7 +77,7 @@ package final class Tape {
     /// The elements whose gradient can still change, as the observer knows it; nil for all.
     private var open: RangeSet<Int>?
     /// That of the tracked weights.
-    var observer: NetworkWeights.Observer?
+    var observer: Observer?
 
     package init() {}
 

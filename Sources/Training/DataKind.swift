@@ -9,7 +9,7 @@ package import DMDTransforms
 
 /// A kind of data, such as class images, captions or arrays: all that a run does differently for it.
 ///
-/// Each kind has a folder in `Applications`. A new one conforms to this protocol and takes its place in `DataKinds`. The worker
+/// Each kind has a folder in `Applications`, or a module. A new one conforms to this protocol and takes its place in `DataKinds`. The worker
 /// and the stages then need no change.
 package protocol DataKind: Sendable {
     /// True if a run with this configuration learns data of this kind.
@@ -92,6 +92,9 @@ package protocol DataKind: Sendable {
     /// share them. The default is 0, for statistics that are quick.
     func comparisonSeconds(count: Int) throws -> Double
 
+    /// The examples that these tests need.
+    var fewestCompared: Int { get }
+
     /// The work of the verdict on the `examples` that ``open()`` returned; nil if this kind has none.
     func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan?
 
@@ -138,6 +141,7 @@ extension DataKind {
 
     package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? { nil }
     package func comparisonSeconds(count: Int) throws -> Double { 0 }
+    package var fewestCompared: Int { 0 }
     package func pictures(of images: Tensor) -> Tensor { images }
     package func raster(of pictures: Tensor, _ sheet: SampleSheet) -> Raster {
         ImageGrid(columns: sheet.columns).draw(

@@ -5,7 +5,6 @@ import DMDCoordination
 import DMDFiles
 import DMDForecasts
 import DMDKernels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining

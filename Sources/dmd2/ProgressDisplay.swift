@@ -14,8 +14,10 @@ actor ProgressDisplay {
     private var lastStep = 0
     private var lastStage: String?
     private var lastMessage = ""
+    private var pace: PaceWatch?
+    private let began = ContinuousClock.now
 
-    init(folder: RunFolder) { self.folder = folder }
+    init(folder: RunFolder, pace: PaceWatch?) { (self.folder, self.pace) = (folder, pace) }
 
     /// Shows this coordinator from now on. It ignores any other, such as one from an earlier start of the run.
     func started(_ coordinator: pid_t) { self.coordinator = coordinator }
@@ -52,6 +54,13 @@ actor ProgressDisplay {
             if status.message != lastMessage { note(status.message) }
             lastMessage = status.message
             return
+        }
+        if status.stage == RunStage.distil.rawValue,
+            let news = pace?.observe(status, atSeconds: (ContinuousClock.now - began) / .seconds(1))
+        {
+            note(
+                "training runs at \(Int((100 / news.slowdown).rounded()))% of the speed measured at the start, "
+                    + "so the run will end in about \(shortDuration(seconds: news.secondsLeft))")
         }
         if status.stage != lastStage || status.step != lastStep { (stepBegan, lastStep) = (.now, status.step) }
         // A step can take minutes, and the classifiers of the verdict count none.

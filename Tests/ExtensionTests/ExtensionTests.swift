@@ -6,6 +6,7 @@ import DMDFiles
 import DMDForecasts
 import DMDKernels
 import DMDModels
+import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining
@@ -40,6 +41,18 @@ struct ExtensionTests {
                 distil: {studentUpdates: 2, ratio: 2, batch: 8, warmupUpdates: 1, checkpointEverySteps: 3}
                 evaluate: {images: 70, batch: 20, teacherHeunSteps: 2}
                 """, fileName: "plain.yaml", overrides: overrides)
+    }
+
+    @Test("Minutes choose the settings for a new kind of data, and follow its own rule")
+    func ruleOfKind() throws {
+        WaveKind.registration
+        let file = folder.path + ".waves"
+        try "2\n".write(toFile: file, atomically: true, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: file) }
+        let recipe = try Recipe(source: file, minutes: 1, calls: 1, overrides: [], cores: 1) { _, _, _ in Pace() }
+        #expect(recipe.notes[0] == "found 200 rows of 16 numbers")
+        // A wave's sum of squares is 8, and its sine and its cosine have half of it each.
+        #expect(recipe.yaml.contains("studentSigmas: [6.0]  # a wave needs more noise"))
     }
 
     @Test("A new kind of data is learnt, and judged by its own evaluation")

@@ -2,13 +2,14 @@ import DMDApplications
 import DMDDatasets
 import DMDDiffusion
 import DMDModels
+import DMDRules
 import DMDRuns
 import DMDTraining
 import Foundation
 
 /// A kind of data that the project does not know: sine waves. The file `NAME.waves` has a frequency on each line, in periods
 /// for each wave of 16 values.
-struct WaveKind: DataKind {
+struct WaveKind: KindWithRules {
     static let length = 16
 
     let configuration: RunConfiguration
@@ -25,9 +26,14 @@ struct WaveKind: DataKind {
         }
     ]
 
+    let regime: Regime? = .general.with([
+        Rule(\.distil.studentSigmas, "a wave needs more noise to hide its phase") {
+            $0.studentSigmas(from: 3 * $0.fingerprint.spectrum.leadingDeviation)
+        }
+    ])
+
     /// A wave is an image of one pixel with a channel for each value.
     static func readFiles(into configuration: inout RunConfiguration) {
-        guard matches(configuration) else { return }
         (configuration.network.resolution, configuration.network.imageChannels) = (1, length)
         (configuration.network.classes, configuration.network.conditional) = (1, false)
     }

@@ -146,10 +146,10 @@ struct ArrayTransformTests {
         #expect(fault(.shares, [[1, -1]], [[1]]) == .negative)
         #expect(fault(.shares, [[0, 0]], [[1]]) == .nonePositive)
         #expect(fault(.quantiles, [[1, 1e30]], [[1]]) == .beyondFloat32)
-        #expect(fault(.shares, [[1, 2]], [[0]]) == .noEnergy)
-        #expect(fault(.sharesByEnergy, [[1, 2]], [[0]]) == .noEnergy)
-        #expect(fault(.shares, [[1, 2]], [[1]], parts: [3]) == .otherDetector(cells: 3, values: 2))
-        #expect(fault(.log, [[1, 2]], [[1]], parts: [3]) == .otherDetector(cells: 3, values: 2))
+        #expect(fault(.shares, [[1, 2]], [[0]]) == .detector(.noEnergy))
+        #expect(fault(.sharesByEnergy, [[1, 2]], [[0]]) == .detector(.noEnergy))
+        #expect(fault(.shares, [[1, 2]], [[1]], parts: [3]) == .detector(.otherDetector(cells: 3, values: 2)))
+        #expect(fault(.log, [[1, 2]], [[1]], parts: [3]) == .detector(.otherDetector(cells: 3, values: 2)))
     }
 
     @Test("An example that the transform was not learnt from is checked too, there and back")

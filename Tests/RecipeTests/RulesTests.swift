@@ -1,6 +1,7 @@
+import DMDApplications
 import DMDDiffusion
 import DMDModels
-import DMDRecipe
+import DMDRules
 import DMDRuns
 import DMDTraining
 import Testing
@@ -11,10 +12,19 @@ struct RulesTests {
     {
         var run = RunConfiguration(name: "")
         (run.network.backbone, run.distil.recipe) = (type, .short)
-        if type == .onnx {
-            (run.teacher.weights, run.network.prediction, run.network.noiseSchedule) = ("model.onnx", prediction, .ddpm)
+        if type.family.isForeign {
+            (run.teacher.weights, run.network.prediction, run.network.noiseSchedule) = (
+                type == .onnx ? "model.onnx" : "model", prediction, .ddpm
+            )
         }
+        if type == .rings { (run.data.source, run.data.calorimeter) = (.showers, "electrons") }
         return run
+    }
+
+    /// Pictures with many values at -1 and 1.
+    private var sample: [[Float]] {
+        let values = (-1024..<1024).map { min(1, max(-1, Float($0) / 700)) }
+        return stride(from: 0, to: values.count, by: 64).map { Array(values[$0...].prefix(64)) }
     }
 
     private func fingerprint(deviation: Double = 0.5, leading: Double = 30) -> Fingerprint {
@@ -56,9 +66,7 @@ struct RulesTests {
     func start(autoencoder: String, weightCount: Int, waves: Int) {
         var run = draft(.onnx)
         run.data.autoencoder = autoencoder
-        let values = (-1024..<1024).map { min(1, max(-1, Float($0) / 700)) }
-        let sample = stride(from: 0, to: values.count, by: 64).map { Array(values[$0...].prefix(64)) }
-        let choices = Choices(for: run, Fingerprint(of: sample, run, weightCount: weightCount))
+        let choices = Choices(for: run, Fingerprint(of: sample, run.kind, weightCount: weightCount))
         #expect(choices[\.network.studentRange] == (autoencoder.isEmpty ? [-1, 1] : []))
         #expect(choices[\.network.startWaves].count == waves)
     }
@@ -96,6 +104,19 @@ struct RulesTests {
         #expect(Choices(for: run, found, givenKeys: ["network.baseline"])[\.network.baseline.deviation] == 0.6)
     }
 
+    @Test("A teacher's folder gets the choices of its ONNX file", arguments: [1, 2])
+    func folder(calls: Int) {
+        let runs = [draft(.onnx), draft(.unet2D)].map { run in
+            var chosen = Draft(run, calls: calls)
+            Choices(for: run, Fingerprint(of: sample, run.kind, weightCount: 1 << 25), calls: calls).apply(to: &chosen)
+            return chosen.run
+        }
+        // Only the folder's network can compute in bfloat16.
+        let differing = RunConfiguration.schema.filter { !$0.isSame(runs[0], runs[1]) }.map(\.name)
+        #expect(differing.filter { !$0.hasPrefix("precision.") } == ["network.type", "teacher.weights"])
+        #expect(runs[1].network.startWaves.count == 64 && runs[1].network.studentRange == [-1, 1])
+    }
+
     private func showers(updates: Int) -> Choices {
         var run = draft(.rings)
         run.distil.studentUpdates = updates
@@ -113,7 +134,7 @@ struct RulesTests {
         arguments: [3000, 9000])
     func extendedShowerRun(planned: Int) {
         let factors = [draft(), draft(.rings)].map {
-            Regime(of: $0).learningRateFactor(planned: planned, updates: 40_000)
+            Regime(of: $0.kind).learningRateFactor(planned: planned, updates: 40_000)
         }
         let rates = [planned, 40_000].map { showers(updates: $0)[\.distil.criticLearningRate] }
         // All three numbers have two digits.
@@ -125,5 +146,18 @@ struct RulesTests {
     func showerLevels(leading: Double, calls: Int) {
         let sigmas = Choices(for: draft(.rings), fingerprint(leading: leading), calls: calls)[\.distil.studentSigmas]
         #expect(sigmas.count == calls && sigmas[0] == 2.5 && sigmas == Set(sigmas).sorted(by: >))
+    }
+}
+
+extension Draft {
+    fileprivate init(_ run: RunConfiguration, calls: Int, givenKeys: Set<String> = []) {
+        self.init(
+            run, Budget(seconds: 600, cores: 2, calls: calls), givenKeys: givenKeys, schema: RunConfiguration.schema)
+    }
+}
+
+extension Choices {
+    fileprivate init(for run: RunConfiguration, _ found: Fingerprint, calls: Int = 1, givenKeys: Set<String> = []) {
+        self.init(for: Draft(run, calls: calls, givenKeys: givenKeys), found, run.kind)
     }
 }

@@ -1,12 +1,17 @@
 import DMDApplications
+import DMDArrays
 import DMDDiffusion
+import DMDForecasts
 import DMDKernels
 import DMDModels
 import DMDRecipe
+import DMDRules
 import DMDRuns
 import DMDTensors
 import DMDTraining
 import Testing
+
+@testable import DMDShowers
 
 struct SizesTests {
     private static let tenMinutes = Budget(seconds: 600, cores: 2)
@@ -70,11 +75,21 @@ struct SizesTests {
         #expect(batch(networkOf: Budget(seconds: 36000, cores: 4096), night) == 16)
     }
 
-    @Test("An ONNX teacher that is as cheap as a network for rows has their batch")
+    /// One of our networks, as if it had been trained elsewhere.
+    private struct Foreign: NetworkFamily {
+        let own: any NetworkFamily
+        let name = "foreign", isForeign = true, readsArrays = true
+
+        func faults(in configuration: NetworkConfiguration) -> [NetworkFault] { own.faults(in: configuration) }
+        func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { own.makeBackbone(configuration) }
+    }
+
+    @Test("A foreign teacher that is as cheap as a network for rows has their batch")
     func batchOfCheapTeacher() {
         let batches = [[24], [1, 32, 32]].map { sizes in
             var run = RunConfiguration(name: "")
-            (run.network, run.teacher.weights) = (Self.network(sizes), "model.onnx")
+            run.network = Self.network(sizes)
+            run.network.backbone = .init(family: Foreign(own: run.network.backbone.family))
             Sizes.setBatches(&run, ExampleShape(arraySizes: [2, 12]), Self.tenMinutes)
             return run.distil.batch
         }
@@ -84,8 +99,8 @@ struct SizesTests {
     @Test("Rows are whitened fully, and maps the less the emptier they are")
     func whitening() {
         let (row, map) = (ExampleShape(arraySizes: [10]), ExampleShape(arraySizes: [1, 32, 32]))
-        #expect([0, 0.5, 1].map { Sizes.whitening(of: row, shareOfZeros: $0) } == [1, 1, 1])
-        #expect([0, 0.5, 1].map { Sizes.whitening(of: map, shareOfZeros: $0) } == [0.6, 0.3, 0])
+        #expect([0, 0.5, 1].map { PlainArrayKind.whitening(of: row, shareOfZeros: $0) } == [1, 1, 1])
+        #expect([0, 0.5, 1].map { PlainArrayKind.whitening(of: map, shareOfZeros: $0) } == [0.6, 0.3, 0])
     }
 
     @Test("The spectrum has the deviation of the strongest pattern, and no part in the mean")
@@ -102,7 +117,7 @@ struct SizesTests {
     @Test("The stages fill the time, and a length that is given stays", arguments: [[], ["teacher.steps"]])
     func lengths(given: [String]) {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.teacher, pace.imitate, pace.distil, pace.call, pace.fixed) = (0.02, 0.03, 0.1, 1e-4, 20)
+        (pace.teacher, pace.imitate, pace.distil, pace.call, pace.startSeconds) = (0.02, 0.03, 0.1, 1e-4, 20)
         Sizes.setLengths(&run, pace, exampleCount: 10_000, Self.tenMinutes, isGiven: given.contains)
         let training =
             Double(run.teacher.steps) * 0.02 + pace.seconds(of: .imitate, steps: run.imitate.steps, run) + Double(
@@ -116,18 +131,18 @@ struct SizesTests {
     func evaluationLength() throws {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
         let plan = try #require(try run.kind.judgingPlan(of: run.kind.open()))
-        (pace.distil, pace.call, pace.judging) = (0.1, 1e-3, plan)
+        (pace.distil, pace.call, pace.data.bytes) = (0.1, 1e-3, run.kind.dataBytes(of: try run.kind.open()))
         Sizes.setLengths(&run, pace, exampleCount: 1797, Self.tenMinutes) { _ in false }
         let images = run.evaluate.images
         let calls = images * (run.teacherSampler.networkCalls + 1) + plan.furtherCalls(images: images)
-        let seconds = Double(calls) * pace.call + plan.seconds(images: images, ranks: run.launch.ranks)
+        let seconds = Double(calls) * pace.call + plan.seconds(images: images, ranks: 1)
         #expect((30...60).contains(seconds), "\(seconds)")
     }
 
     @Test("Ten minutes give the challenge's figures enough showers, but not one minute, or too little memory")
     func challengeShowers() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (pace.distil, pace.call, pace.comparison, pace.mostCompared) = (0.1, 5e-4, 0.09, 2000)
+        (pace.distil, pace.call, pace.data.comparison) = (0.1, 5e-4, (0.09, 500, 2000))
         for (seconds, room, images) in [(600.0, 5000, 500), (60, 5000, 300), (600, 400, 400)] {
             let budget = Budget(seconds: seconds, cores: 2)
             Sizes.setLengths(&run, pace, exampleCount: 10_000, mostInMemory: room, budget) { _ in false }
@@ -141,6 +156,16 @@ struct SizesTests {
         (run.teacher.sampler, run.imitate.teacherSteps, run.imitate.reuse, run.distil.batch) = (.ddim, 8, 4, 16)
         (pace.imitate, pace.call) = (1, 1.0 / 16)
         #expect([10, 32, 128, 129].map { pace.seconds(of: .imitate, steps: $0, run) } == [90, 288, 384, 393])
+    }
+
+    @Test("The samples that a slow student draws between its steps are part of the minutes")
+    func watching() {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (run.distil.keepsBest, pace.distil, pace.studentCall, pace.data.shown) = (true, 10, 0.2, 100)
+        Sizes.setLengths(&run, pace, exampleCount: 1000, Budget(seconds: 7200, cores: 2)) { _ in false }
+        // Ten comparisons of 500 samples, and 100 samples after every 36 steps.
+        let samples = 10 * 500 + 100 * run.distil.steps / 36 + run.evaluate.images
+        #expect((6800...7200).contains(10 * run.distil.studentUpdates + samples / 5))
     }
 
     @Test("A long run gives its classifier no more steps than it can use")

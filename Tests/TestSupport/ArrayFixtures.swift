@@ -21,6 +21,8 @@ extension ArrayTransform {
         _ kind: Kind, sizes: [Int], detector: Detector? = nil, examples: [[Float]], conditions: [[Float]]? = nil,
         drawsLayers: Bool = false
     ) throws {
+        var detector = detector
+        detector?.drawsLayers = drawsLayers
         let known = conditions?[0].count ?? 0
         try self.init(
             kind, sizes: sizes,
@@ -28,8 +30,7 @@ extension ArrayTransform {
                 values: [Field(name: "values", sizes: sizes, kind: .float32)],
                 conditions: known == 0 ? [] : [Field(name: "energy", sizes: [known], kind: .float32)]),
             detector: detector,
-            sample: examples.indices.map { (examples[$0].map(Double.init), conditions?[$0].map(Double.init) ?? []) },
-            drawsLayers: drawsLayers)
+            sample: examples.indices.map { (examples[$0].map(Double.init), conditions?[$0].map(Double.init) ?? []) })
     }
 
     /// ``encoded(_:conditions:number:sigmaData:)`` for data in float32.

@@ -1,4 +1,5 @@
 import DMDApplications
+import DMDArrays
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets

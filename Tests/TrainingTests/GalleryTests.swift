@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import DMDApplications
+@testable import DMDArrays
 @testable import DMDRuns
 @testable import DMDTraining
 

@@ -12,6 +12,7 @@ import Foundation
 import Testing
 
 @testable import DMDApplications
+@testable import DMDShowers
 @testable import DMDTraining
 
 /// Whole runs of the recipe for showers, in 5 layers of 4 angles and 2 rings.

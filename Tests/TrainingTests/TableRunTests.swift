@@ -1,3 +1,4 @@
+import DMDArrays
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
@@ -14,6 +15,7 @@ import Testing
 
 @testable import DMDApplications
 @testable import DMDRuns
+@testable import DMDShowers
 @testable import DMDTraining
 
 /// A tiny run on files of its own.
@@ -70,7 +72,7 @@ private struct FileRun {
         let sampler = try RunSampler(export(), configuration: configuration)
         try SampledArrays(
             sampler, configuration: configuration, count: count,
-            conditions: conditions.map { [try ArrayKind(configuration).conditions(typed: $0)] }, seed: 1
+            conditions: conditions.map { [try PlainArrayKind(configuration).conditions(typed: $0)] }, seed: 1
         ).write(
             to: path(name))
         return try ArrayData(
@@ -97,7 +99,7 @@ struct TableRunTests {
         try run.write("rain.csv", lines: ["day,rain"] + (0..<200).map { "\(1 + $0 % 25),\($0).5" })
         try run.configure("rain.csv") { ($0.data.conditions, $0.data.table.categorical) = (["day"], ["day"]) }
         _ = try runAllStages(run.configuration, upTo: .prepare)
-        let (kind, days) = (ArrayKind(run.configuration), (1...25).map(String.init))
+        let (kind, days) = (PlainArrayKind(run.configuration), (1...25).map(String.init))
         try run.write("days.csv", lines: ["day"] + days)
         try TableFile([TableFile.Column(Field(name: "day")) { $0.map { Double($0 + 1) } }], count: 25).write(
             to: run.path("days.npz"))
@@ -143,7 +145,7 @@ struct TableRunTests {
                 "hits", "lumi in units of 1e+44", "pt", "time - 1700000030",
             ])
         #expect(result.student.certificate?.groups.count ?? 9 <= 2 && result.student.copies?.areFound == false)
-        #expect(ArrayKind(run.configuration).sampleEnding == "csv")
+        #expect(PlainArrayKind(run.configuration).sampleEnding == "csv")
 
         let rows = try run.samples("made.csv", conditions: ["gamma", "-0.5"]).rows(0..<300)
         #expect(
@@ -422,7 +424,7 @@ struct ShowerRunTests {
             }
             #expect(try run.findings.contains("one unit") == (energyUnit != cellUnit))
             _ = try runAllStages(run.configuration, upTo: .prepare)
-            return try withExtendedLifetime(run) { try ArrayKind(run.configuration).checkForPar04(mesh) }
+            return try withExtendedLifetime(run) { try ShowerKind(run.configuration).checkForPar04(mesh) }
         }
         #expect(try check(energyUnit: 1, cellUnit: 1) == (10_000, nil))
         let inGeV = try check(energyUnit: 1000, cellUnit: 1000)

@@ -59,8 +59,9 @@ struct VerdictTests {
         }
         #expect(verdicts.count { !$0.passes } <= 1)
         // The expectations are 0 and 1 - 2⁻⁵; the limits are several standard errors of these means.
-        #expect(abs(verdicts.map(\.distance).reduce(0, +) / 20) < 0.3)
-        #expect(abs(verdicts.map(\.coverage).reduce(0, +) / 20 - 0.97) < 0.03)
+        func mean(_ figure: (Verdict) -> Double) -> Double { verdicts.map(figure).reduce(0, +) / 20 }
+        #expect(abs(mean(\.distance)) < 0.3)
+        #expect(abs(mean(\.coverage) - 0.97) < 0.03)
     }
 
     @Test("The strongest judge comes near the best possible AUC")

@@ -3,6 +3,7 @@ import DMDDiffusion
 import DMDEvaluation
 import DMDModels
 import DMDPublished
+import DMDRules
 import DMDRuns
 import DMDTensors
 package import DMDTraining

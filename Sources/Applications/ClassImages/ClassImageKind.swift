@@ -2,9 +2,9 @@ import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
-import DMDFiles
 import DMDModels
 import DMDPublished
+import DMDRules
 package import DMDRuns
 package import DMDTraining
 

@@ -1,7 +1,6 @@
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
-import DMDModels
 import DMDPublished
 import DMDRuns
 import DMDTraining

@@ -1,3 +1,5 @@
+import DMDArrays
+import DMDCoordination
 import DMDFiles
 import DMDModels
 import DMDPublished
@@ -10,11 +12,14 @@ extension RunConfiguration {
     /// teacher. The folder of a published model describes all networks, and has their autoencoder.
     package mutating func readNamedFiles(continuesRun: Bool) throws(ConfigurationError) {
         let graph = try openGraph(continuesRun: continuesRun)
+        if !(kind is any ArrayKind), let problem = data.problemOfArrays {
+            throw .unusableFile(key: "data.source", reason: problem, status: .badConfiguration)
+        }
         do {
             let savesMemory = network.savesMemory
-            let isKnown = ControlEnvironment.isRestart && ArrayKind.matches(self) && useRecordedNetwork()
+            let isKnown = ControlEnvironment.isRestart && kind is any ArrayKind && useRecordedNetwork()
             network.savesMemory = savesMemory
-            for kind in DataKinds.all where !isKnown { try kind.readFiles(into: &self) }
+            if !isKnown { try type(of: kind).readFiles(into: &self) }
         } catch {
             guard continuesRun, error.isAboutMissingFile, useRecordedNetwork() else { throw error }
         }

@@ -1,9 +1,10 @@
-import DMDDatasets
+import DMDArrays
 import DMDFiles
 import DMDModels
 import DMDONNX
 import DMDPublished
 package import DMDRuns
+import DMDShowers
 package import DMDTraining
 import DMDTransforms
 import Foundation
@@ -35,8 +36,8 @@ extension RunConfiguration {
             return true
         }
         // Runs of earlier versions have it only for arrays.
-        guard let transform = try? ArrayKind(self).savedTransform() else { return false }
-        ArrayKind.setNetwork(of: &self, sizes: transform.sizes, numberCount: transform.numberCount)
+        guard let transform = try? PlainArrayKind(self).savedTransform() else { return false }
+        PlainArrayKind.setNetwork(of: &self, sizes: transform.sizes, numberCount: transform.numberCount)
         return true
     }
 

@@ -1,10 +1,10 @@
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
-import DMDEvaluation
 import DMDModels
 import DMDPublished
 package import DMDRuns
+import DMDShowers
 import DMDTensors
 package import DMDTraining
 
@@ -156,12 +156,12 @@ extension RunConfiguration: ConfigurationFile {
             binding: .stage(.imitate), before: false),
         ConfigurationKey(
             "network.studentRange", \.network.studentRange, .any,
-            "for an ONNX teacher: the range [minimum, maximum] to which the student's output is clipped after "
+            "for an ONNX teacher or a UNet2DModel: the range [minimum, maximum] to which the student's output is clipped after "
                 + "each network call, also in training; empty = no clipping",
             binding: .stage(.imitate), before: []),
         ConfigurationKey(
             "network.startWaves", \.network.startWaves, .any,
-            "for an ONNX teacher: cosine patterns (DCT-II) of the data, which are added to the student's "
+            "for an ONNX teacher or a UNet2DModel: cosine patterns (DCT-II) of the data, which are added to the student's "
                 + "starting noise so that it resembles noisy data. The axes of pictures are height, width, channels; "
                 + "empty = white noise",
             binding: .stage(.imitate), before: []),

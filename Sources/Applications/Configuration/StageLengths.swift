@@ -1,4 +1,3 @@
-import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDRuns

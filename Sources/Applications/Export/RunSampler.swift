@@ -1,5 +1,4 @@
 import DMDDiffusion
-import DMDFiles
 import DMDModels
 import DMDTensors
 package import DMDTraining

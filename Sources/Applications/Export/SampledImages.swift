@@ -1,6 +1,5 @@
 import DMDDatasets
 import DMDDiffusion
-import DMDEvaluation
 package import DMDFiles
 package import DMDLibrary
 import DMDModels

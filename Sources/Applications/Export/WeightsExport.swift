@@ -70,7 +70,7 @@ package struct WeightsExport: Sendable {
         metadata = origin.merging([
             "configuration.sha256": manifest.metadata["configuration.sha256"] ?? "",
             "configuration": configuration.canonicalText,
-        ]) { $1 }.merging(description.metadata) { $1 }
+        ]) { $1 }.merging(description.metadata) { $1 }.merging(ForeignSampler(description)?.metadata ?? [:]) { $1 }
     }
 
     /// The weights as a network of this layout, in float32.
@@ -133,4 +133,11 @@ package enum ExportedRole: String, Sendable, CaseIterable {
 
     /// The stage that trains it.
     package var stage: String { self == .teacher ? "teacher" : "distil" }
+}
+
+extension RunConfiguration {
+    /// Where a student comes from, for people.
+    package func origin(of export: WeightsExport) -> String {
+        "Run \(run.name), step \(export.origin["step", default: ""]), \(export.values.name) weights, dmd2 \(Version.current)."
+    }
 }

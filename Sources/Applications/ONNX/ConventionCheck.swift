@@ -1,8 +1,8 @@
+import DMDArrays
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
-import DMDKernels
 import DMDModels
 import DMDRuns
 import DMDTensors
@@ -177,7 +177,7 @@ extension RunConfiguration {
             weights.device = nil
             let some = (0..<examples.count).spread(atMost: min(4096, max(32, (1 << 17) / examples.elementCount)))
             // A run leaves broken pictures out too.
-            let readable = kind is ArrayKind ? [] : some.filter { (try? examples.examples([$0])) != nil }
+            let readable = kind is any ArrayKind ? [] : some.filter { (try? examples.examples([$0])) != nil }
             return ConventionCheck(
                 teacher: FrozenTeacher(denoiser: denoiser, weights: weights),
                 data: try examples.examples(readable.isEmpty ? some : readable)

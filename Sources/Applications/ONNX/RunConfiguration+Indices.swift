@@ -1,15 +1,15 @@
+import DMDArrays
 import DMDDatasets
 import DMDDiffusion
 import DMDModels
 import DMDONNX
-import DMDRuns
 import DMDTraining
 
 extension RunConfiguration {
     /// A failure if a time of the schedule, or a condition of the data, lies outside a table of an ONNX teacher; otherwise nil.
     func indexFinding(on examples: any ExampleSource) throws -> Finding? {
         guard let graph = network.graph else { return nil }
-        let (check, arrays) = (graph.indexCheck, (examples as? ArrayExamples)?.arrays)
+        let (check, arrays) = (graph.indexCheck, examples.arrayData)
         guard arrays != nil || network.arraySizes.isEmpty else { return nil }
         /// Those of some examples of arrays, or of some classes of pictures.
         func conditions(_ range: Range<Int>) throws -> [[Float]] {

@@ -1,9 +1,9 @@
-import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDModels
 package import DMDPublished
+package import DMDRules
 import DMDRuns
 package import DMDTensors
 package import DMDTraining
@@ -11,7 +11,7 @@ import Foundation
 
 /// What class images, captions and published models have in common: the examples are pictures. The networks learn them
 /// as small squares, or as the latents of an autoencoder.
-package protocol PictureKind: DataKind {}
+package protocol PictureKind: KindWithRules {}
 
 /// The rules about keys for pictures.
 let pictureRelations: [ConfigurationRelation<RunConfiguration>] = [

@@ -1,4 +1,3 @@
-import DMDCoordination
 package import DMDDatasets
 import DMDFiles
 import DMDRuns

@@ -1,23 +1,10 @@
-package import DMDCoordination
+import DMDCoordination
 import DMDDatasets
 import DMDFiles
 import DMDModels
 import DMDPublished
 import DMDTraining
 import Foundation
-
-/// The data set does not fit the configuration.
-package struct DataMismatch: ErrorWithExitStatus, Sendable, CustomStringConvertible {
-    let found: String
-    let wanted: String
-    var cure = "change data.resolution, data.imageChannels or data.classes"
-
-    package var exitStatus: ExitStatus { .badConfiguration }
-
-    package var description: String {
-        "the data set has \(found), but the configuration needs \(wanted): \(cure)"
-    }
-}
 
 extension PictureKind {
     /// The side of the square, in pixels of a picture, that becomes one pixel of the networks' images.

@@ -19,10 +19,6 @@ struct SourceOutline: ExampleSource, Codable {
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages { throw .notOpen }
 }
 
-extension DatasetError {
-    static let notOpen = readFailed(path: "data.source", reason: "a restart does not open it")
-}
-
 extension PictureKind {
     /// It hashes the encoders.
     package var cachesPreparation: Bool { true }

@@ -1,5 +1,6 @@
 import DMDDatasets
 import DMDPublished
+import DMDTraining
 
 // A published model of classes reads the number of a class as its caption. So the classes of data become such captions.
 extension ModelClasses {

@@ -4,6 +4,7 @@ import DMDFiles
 import DMDKernels
 import DMDModels
 import DMDPublished
+import DMDRules
 import DMDRuns
 package import DMDTensors
 package import DMDTraining

@@ -108,7 +108,7 @@ package enum ArrayFile {
     }
 
     /// Opens an array of a file, or joins those of all ``files(at:order:)``. `name` is its name inside the file, such as
-    /// `showers` or `group/values`; it is empty for npy. The first dimension counts the examples.
+    /// `maps` or `group/values`; it is empty for npy. The first dimension counts the examples.
     ///
     /// Throws: if there is no such array, or if it holds neither numbers nor classes.
     package static func open(_ path: String, array name: String, hints: TableHints = TableHints()) throws(DatasetError)
@@ -148,7 +148,7 @@ package enum ArrayFile {
         }
     }
 
-    /// Opens an array of the file, or else one that its arrays stand for: a column of a data frame, or Par04's showers.
+    /// Opens an array of the file, or else one that its arrays stand for: a column of a data frame, or one of a ``Par04File``.
     private static func openHDF5(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
         let array: HDF5Array
         do throws(DatasetError) {
@@ -229,12 +229,9 @@ extension ArrayFile {
         }
     }
 
-    /// The cells of a shower, if the files have the CaloChallenge's arrays `showers` and `incident_energies`; nil for others.
-    package static func cellCountOfShowers(at path: String) -> Int? {
-        guard let file = try? withRows(files(at: path)).first,
-            (try? openFile(file, array: "incident_energies"))?.width == 1
-        else { return nil }
-        return try? openFile(file, array: "showers").width
+    /// The numbers of an example in an array of the first file with rows; nil if it cannot be opened.
+    package static func width(of array: String, at path: String) -> Int? {
+        try? withRows(files(at: path)).first.map { try openFile($0, array: array).width }
     }
 }
 

@@ -15,7 +15,7 @@ package enum StudentLoss: String, Sendable, CaseIterable {
 /// The gradient of a discriminator that only guesses is noise. So that on observables has a sixth of its share then, and all of it
 /// once its loss is 0.2 below that of guessing.
 ///
-/// ``PartObservables`` can be blind to some changes of an example, such as a common factor in a shower's layer. Only matching
+/// ``PartObservables`` can be blind to some changes of an example, such as a common factor in a part. Only matching
 /// holds the student there, and it could never prevail if the others grew with it. So with these, the numerator has a bound.
 package struct GradientShares: Sendable {
     private let shares: [StudentLoss: Float]
@@ -27,7 +27,7 @@ package struct GradientShares: Sendable {
 
     /// 2 ln 2.
     private static let guessingLoss = 1.386
-    /// The bound, as the root mean square of the matching direction. Showers from Geant4 stay near 0.04.
+    /// The bound, as the root mean square of the matching direction. Healthy runs stay near 0.04.
     private static let mostDirection = 0.06
 
     package init(_ configuration: DistillationConfiguration, observables: RealObservables? = nil) {

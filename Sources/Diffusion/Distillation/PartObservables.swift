@@ -1,6 +1,6 @@
 import DMDTensors
 
-/// Observables of examples that consist of like parts in a row, such as the layers of a shower. Each part has the same ones.
+/// Observables of examples that consist of like parts in a row, such as the layers of a detector. Each part has the same ones.
 ///
 /// A discriminator then judges each part, with the same weights, so an example teaches it as much as many would. It compares with
 /// the real example that has the same condition.
@@ -30,7 +30,7 @@ extension PartObservables {
 
 /// ``PartObservables`` in the units in which real parts of the same size have the mean 0 and the deviation 1.
 ///
-/// The hits of a shower's layers differ eight times as much as those of layers with one energy. In a unit for all sizes, a
+/// The hits of a detector's layers differ eight times as much as those of layers with one energy. In a unit for all sizes, a
 /// discriminator would hardly see what a student can get wrong.
 struct StandardParts: Sendable {
     private let observables: any PartObservables

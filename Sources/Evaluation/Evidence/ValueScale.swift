@@ -5,7 +5,7 @@ package struct ValueScale: Sendable {
     private let levels: (origin: Double, step: Double)?
     /// The least value and quantiles of the others, standardised and strictly ascending; at least two.
     private var knots: [Float] = []
-    /// True if many values are the least one, as in rain, in showers and on a black background.
+    /// True if many values are the least one, as in rain and on a black background.
     let isSparse: Bool
 
     private static let mostBins = 32, mostValues = 1 << 17, fewestLevels = 16

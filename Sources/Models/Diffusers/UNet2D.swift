@@ -85,7 +85,7 @@ struct UNet2D: UNet {
 /// of the configuration.
 struct UNet2DFamily: NetworkFamily {
     let name = "unet2d"
-    let isReadFromFolder = true
+    let isForeign = true, isReadFromFolder = true
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
         configuration.unet2D == nil ? [missingFolder] : configuration.captionFaults

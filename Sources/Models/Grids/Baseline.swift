@@ -100,7 +100,7 @@ extension NetworkConfiguration {
             )
     }
 
-    package var canHaveBaseline: Bool { backbone == .onnx && hasMapConditions && exampleShape.gridSizes.count <= 3 }
+    package var canHaveBaseline: Bool { isForeign && hasMapConditions && exampleShape.gridSizes.count <= 3 }
 
     fileprivate func sparseMap(of channels: [Baseline.Channel]) -> SparseMap {
         let (shape, maps) = (exampleShape, mapChannels)

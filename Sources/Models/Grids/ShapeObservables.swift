@@ -18,7 +18,7 @@ package struct ShapeObservables: ExampleObservables {
 
     private static let mostChannels = 8
 
-    /// Numbers before the array, such as the energies of a shower's layers, are left out. `decoding` is nil if people get the
+    /// Numbers that a transform puts before the array are left out. `decoding` is nil if people get the
     /// networks' numbers. `sample` has a few real examples.
     package init(_ network: NetworkConfiguration, decoding: Decoding? = nil, sample: [[Float]] = []) {
         let shape = network.exampleShape

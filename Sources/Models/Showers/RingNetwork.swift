@@ -184,3 +184,8 @@ struct RingFamily: NetworkFamily {
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { RingNetwork(configuration) }
 }
+
+extension NetworkConfiguration.NetworkType {
+    /// Convolutions over the layers and angles of a shower.
+    package static let rings = Self(family: RingFamily())
+}

@@ -4,7 +4,7 @@
 /// already relates neighbours across the borders of patches. Beyond the array are zeros, or the other end of a periodic
 /// axis. The last patch of an axis may reach beyond it.
 ///
-/// Numbers before the array, such as the energies of a calorimeter's layers, are read by all tokens, and written by one
+/// Numbers that a transform puts before the array are read by all tokens, and written by one
 /// more.
 struct PatchGrid {
     /// The sizes of the array and of a patch, the last axis fastest.

@@ -1,4 +1,3 @@
-import DMDDiffusion
 import DMDModels
 
 /// The published DiT. It draws classes, so a prompt or caption is the number of a class or one of its names.

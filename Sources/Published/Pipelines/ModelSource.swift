@@ -1,4 +1,3 @@
-import DMDFiles
 import DMDModels
 
 /// What a path names where people give a network. ONNX files are only teachers: see ``ONNXBackbone``.

@@ -1,5 +1,4 @@
 import DMDDiffusion
-import DMDKernels
 import DMDModels
 import DMDTensors
 

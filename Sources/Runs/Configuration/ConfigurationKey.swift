@@ -27,9 +27,9 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     /// True if a file without the key asks for the value that follows from other keys.
     let followsByDefault: Bool
     /// True if both configurations have the same value: see ``ConfigurationValue/isSame(as:)``.
-    let isSame: @Sendable (Configuration, Configuration) -> Bool
+    package let isSame: @Sendable (Configuration, Configuration) -> Bool
     /// Gives the second configuration the value of the first.
-    let copy: @Sendable (Configuration, inout Configuration) -> Void
+    package let copy: @Sendable (Configuration, inout Configuration) -> Void
     /// Replaces the paths of files in the value. Nil if the value names none.
     let replacePaths: (@Sendable (inout Configuration, _ place: (String) -> String) -> Void)?
 

@@ -42,9 +42,11 @@ package struct ChosenRun: Codable, Sendable {
     package var overrides: [String]
     /// What was found and chosen: a line each.
     package var notes: [String]
+    /// Nil if the run has not recorded it.
+    package var expected: PaceWatch.Expectation?
 
-    package init(configuration: String, overrides: [String] = [], notes: [String]) {
-        (self.configuration, self.overrides, self.notes) = (configuration, overrides, notes)
+    package init(configuration: String, overrides: [String] = [], notes: [String], expected: PaceWatch.Expectation?) {
+        (self.configuration, self.overrides, self.notes, self.expected) = (configuration, overrides, notes, expected)
     }
 
     /// Asks `dmd2-worker choose`. Throws a `CommandFailure` with the worker's words if it cannot.

@@ -5,12 +5,8 @@ package import DMDKernels
 ///
 /// Frozen weights of large networks stay in their files instead. Then there is no buffer.
 package final class NetworkWeights {
-    /// Is called between two layers of a pass, so that the computing thread can do other work. If `open` is not nil,
-    /// only these elements of the gradient can still change.
-    package typealias Observer = (_ open: RangeSet<Int>?) -> Void
-
     package let layout: ParameterLayout
-    package var observer: Observer?
+    package var observer: Tape.Observer?
     /// The flat buffer, `[layout.elementCount]`; empty if the weights are in files.
     package var values: Tensor { parameters.onHost }
     /// The same on the host or on a device.

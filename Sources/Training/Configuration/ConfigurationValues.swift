@@ -1,4 +1,3 @@
-import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDKernels
@@ -189,25 +188,15 @@ extension GANWeight: ConfigurationValue {
 }
 
 extension DataConfiguration.Source: ConfigurationValue {
-    package static var kind: String { "digits, mixture2d, showers or the path of a data file" }
+    package static var kind: String { builtIn.map(\.key).joined(separator: ", ") + " or the path of a data file" }
 
     package init?(node: Node) {
         guard let text = String(node: node) else { return nil }
-        switch text {
-        case "digits": self = .digits
-        case "mixture2d": self = .mixture2d
-        case "showers": self = .showers
-        default: self = .file(path: text)
-        }
+        self = Self.builtIn.first { $0.key == text }?.value ?? .file(path: text)
     }
 
     package var yaml: String {
-        switch self {
-        case .digits: "digits"
-        case .mixture2d: "mixture2d"
-        case .showers: "showers"
-        case .file(let path): path.yaml
-        }
+        if case .file(let path) = self { path.yaml } else { Self.builtIn.first { $1 == self }?.key ?? "" }
     }
 
     package func isSame(as other: Self) -> Bool {

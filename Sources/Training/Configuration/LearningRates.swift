@@ -1,7 +1,4 @@
-import DMDCoordination
 import DMDDiffusion
-import DMDFiles
-import DMDRuns
 package import DMDTensors
 
 extension TeacherConfiguration {

@@ -1,7 +1,5 @@
-import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
-import DMDFiles
 package import DMDModels
 package import DMDRuns
 package import DMDTransforms
@@ -83,18 +81,18 @@ package struct DataConfiguration: Sendable, Equatable {
         /// 10,000 points of eight Gaussians on a circle in the plane, ``GaussianMixture/eightModes``: images of 1x1 pixels
         /// and two channels, of one class. The density, and so the exact denoiser, are known.
         case mixture2d
-        /// Simulated showers in the detector of `calorimeter`, ``SimulatedShowers``.
+        /// Simulated showers in the detector of `calorimeter`.
         case showers
         /// The path of a file or folder. Its name and content decide what it is, as ``DataConfiguration/open(_:)`` shows.
         case file(path: String)
 
-        /// True for data that come with the programs.
-        package var isBuiltIn: Bool {
-            switch self {
-            case .digits, .mixture2d, .showers: true
-            case .file: false
-            }
-        }
+        /// The data that come with the programs, by their names.
+        static let builtIn: KeyValuePairs<String, Self> = [
+            "digits": .digits, "mixture2d": .mixture2d, "showers": .showers,
+        ]
+
+        package var isBuiltIn: Bool { Self.builtIn.contains { $1 == self } }
+        package var simulatesArrays: Bool { self == .showers }
     }
 
     /// The data set.

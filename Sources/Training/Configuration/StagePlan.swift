@@ -1,5 +1,4 @@
 import DMDDiffusion
-import DMDModels
 package import DMDRuns
 
 /// The stages a run goes through, decided by its configuration alone.

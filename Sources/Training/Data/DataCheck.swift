@@ -1,5 +1,3 @@
-import DMDDatasets
-import DMDEvaluation
 import DMDFiles
 
 /// Checks whether a teacher can learn from a data set.

@@ -1,10 +1,8 @@
 package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
-import DMDFiles
 import DMDModels
 package import DMDPublished
-import DMDTensors
 
 /// The conversion of a run's data before it trains: pictures become small squares or latents, arrays are transformed,
 /// texts are encoded. So training never waits for a picture, and needs neither autoencoder nor text encoders in memory.
@@ -68,4 +66,8 @@ extension RunConfiguration {
         distil.prompts.isEmpty
             ? nil : try PromptList(path: distil.prompts, side: network.resolution, channels: network.imageChannels)
     }
+}
+
+extension DatasetError {
+    package static let notOpen = readFailed(path: "data.source", reason: "a restart does not open it")
 }

@@ -1,6 +1,5 @@
 import DMDDatasets
 package import DMDDiffusion
-import DMDFiles
 import DMDModels
 import DMDPublished
 import DMDRuns

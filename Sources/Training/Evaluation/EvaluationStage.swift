@@ -1,10 +1,8 @@
 import DMDCommunication
 import DMDCoordination
-import DMDDatasets
 package import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
-import DMDModels
 package import DMDRuns
 package import DMDTensors
 import Foundation

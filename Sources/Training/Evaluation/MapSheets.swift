@@ -1,4 +1,3 @@
-import DMDDatasets
 import DMDEvaluation
 package import DMDFiles
 package import DMDModels

@@ -1,6 +1,4 @@
-import DMDDatasets
 import DMDEvaluation
-import DMDFiles
 import DMDPublished
 import DMDTensors
 

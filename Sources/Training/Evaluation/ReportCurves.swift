@@ -1,5 +1,4 @@
 import DMDCoordination
-import DMDEvaluation
 import DMDPublished
 import DMDRuns
 

@@ -1,8 +1,6 @@
 package import DMDDatasets
 package import DMDDiffusion
-import DMDFiles
 import DMDModels
-import DMDRuns
 import DMDTensors
 
 /// Tries at each noise level whether a teacher denoises better than is possible without a network.

@@ -22,7 +22,8 @@ package final class BestStudent {
     private let interval: Int
     private var seenUpdates: Int
 
-    private static let comparisons = 10, groups = 8
+    package static let comparisons = 10
+    private static let groups = 8
 
     /// True for a run that a version up to 0e29875 began. It goes on to compare with held-out examples, or with all pictures.
     static func choosesByTestedExamples(_ settings: RunConfiguration) -> Bool {

@@ -1,7 +1,6 @@
 package import DMDCoordination
 package import DMDDiffusion
 import DMDFiles
-import DMDKernels
 import DMDModels
 import DMDRuns
 package import DMDTensors

@@ -41,7 +41,7 @@ package final class ImitationStage: TrainingStage {
         teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
         step = DistillationStep(denoiser, distil)
         let network = configuration.network
-        // The energies of a shower's layers lie on no grid.
+        // Numbers that a transform puts before the array lie on no grid.
         let axes = network.exampleShape.count == denoiser.shape(1).count ? network.exampleShape.gridAxes : []
         distance =
             settings.distance == .squares

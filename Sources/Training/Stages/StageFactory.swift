@@ -3,7 +3,6 @@ import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 import DMDEvaluation
-import DMDKernels
 import DMDModels
 import DMDRuns
 package import DMDTensors

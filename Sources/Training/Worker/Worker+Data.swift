@@ -1,9 +1,6 @@
 import DMDCommunication
 import DMDCoordination
 import DMDDatasets
-import DMDDiffusion
-import DMDFiles
-import DMDModels
 import DMDRuns
 import DMDTensors
 import Foundation

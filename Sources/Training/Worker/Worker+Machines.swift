@@ -1,5 +1,4 @@
 import DMDCommunication
-import DMDDiffusion
 import DMDKernels
 import DMDRuns
 import DMDTensors

@@ -2,7 +2,6 @@ import DMDCommunication
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
-import DMDModels
 import DMDPublished
 import DMDRuns
 import DMDTensors

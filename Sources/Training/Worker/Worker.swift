@@ -1,10 +1,8 @@
 package import DMDCommunication
 import DMDCoordination
-import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
-import DMDKernels
 import DMDModels
 package import DMDRuns
 import DMDTensors

@@ -53,50 +53,24 @@ extension ArrayTransform {
         let scaled = graph(.multiply, row, graph.constant(values.deviations.map { $0 / sigmaData }))
         let standard = graph(.add, scaled, graph.constant(values.means))
         let numbers = energyDependence?.original(standard, energy: energy(&graph), &graph) ?? standard
-        func exponentialMinus1(_ value: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-            let exponent = graph(.minimum, value, graph.constant(Self.mostLogarithm))
-            return graph(.subtract, graph(.exponential, exponent), graph.constant(1))
-        }
         func cut(_ value: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
             threshold.map { graph.zeroBelow($0, value) } ?? value
-        }
-        func positive(_ value: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-            graph(.maximum, value, graph.constant(0))
-        }
-        /// Divides energies in proportion to `parts`, which need not add up to them. Each part has the place of its
-        /// energy. If all parts of an energy are 0, so are the results.
-        func filled(
-            _ energies: StudentGraph.Value, _ parts: StudentGraph.Value, _ places: [Int], _ graph: inout StudentGraph
-        ) -> StudentGraph.Value {
-            let sums = graph(.maximum, graph.sums(parts, places), graph.constant(.leastNormalMagnitude))
-            let shares = graph(.divide, parts, graph.picked(sums, places))
-            return graph(.multiply, shares, graph.picked(energies, places))
-        }
-        func shares(_ range: Range<Int>, _ graph: inout StudentGraph) -> StudentGraph.Value {
-            positive(exponentialMinus1(graph.part(numbers, range), &graph), &graph)
-        }
-        func squares(_ range: Range<Int>, _ graph: inout StudentGraph) -> StudentGraph.Value {
-            let root = graph.part(numbers, range)
-            let above = positive(root, &graph)
-            let exponent = graph(
-                .multiply, graph(.minimum, root, graph.constant(0)), graph.constant(Self.emptySlope))
-            let ofEmpty = graph(.multiply, graph(.exponential, exponent), graph.constant(Self.emptyShare))
-            return graph(.add, graph(.multiply, above, above), ofEmpty)
         }
         switch scaling {
         case .columns: preconditionFailure("ArrayTransform: curves work in float64")
         case .linear, .unchanged: return cut(numbers, &graph)
         case .logarithm(let floor):
-            return cut(graph(.multiply, exponentialMinus1(numbers, &graph), graph.constant(floor)), &graph)
+            return cut(graph(.multiply, graph.exponentialMinus1(numbers), graph.constant(floor)), &graph)
         case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy(&graph), &graph)
         case .shares(let parts):
-            let total = graph(.multiply, positive(graph.part(numbers, 0..<1), &graph), energy(&graph))
-            let energies = filled(total, shares(1..<1 + parts.count, &graph), parts.map { _ in 0 }, &graph)
-            let layers = parts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
-            let range = 1 + parts.count..<width
-            let shares = energyDependence == nil ? shares(range, &graph) : squares(range, &graph)
-            let cells = filled(energies, shares, layers, &graph)
-            return filled(energies, cut(cells, &graph), layers, &graph)
+            return EnergyShares(parts: parts, hasRoots: energyDependence != nil).decoded(
+                numbers, energy: energy, cut: cut, &graph)
         }
+    }
+}
+
+extension StudentGraph {
+    mutating func exponentialMinus1(_ value: Value) -> Value {
+        self(.subtract, self(.exponential, self(.minimum, value, ArrayTransform.mostLogarithm)), 1)
     }
 }

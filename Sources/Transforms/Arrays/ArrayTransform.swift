@@ -12,9 +12,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package enum Scaling: Sendable, Equatable, Codable {
         /// Each number has its own curve.
         case columns(ColumnCurves)
-        /// The values are energies in parts of a detector, such as its layers. The network learns their sum divided by
-        /// the first condition. It also learns the share of each part in the sum, and the share of each value in its
-        /// part. So errors in the many small values do not change the sum.
+        /// The values are energies in parts of a detector: ``EnergyShares``.
         case shares(parts: [Int])
         /// The same numbers by their ranks, which are standard normal already.
         case quantiles(ShowerQuantiles)
@@ -67,10 +65,6 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 
     /// Logarithms are at most this large. Only an untrained network goes further, and exponentials would overflow.
     static let mostLogarithm: Float = 40
-    /// Shares enter as ln(1 + share / floor). A layer can have a small share in a shower of high energy, and its energy
-    /// still matters.
-    private static let layerFloor: Float = 1e-6, cellFloor: Float = 1e-3
-    static let emptyShare: Float = 1e-9, emptySlope: Float = 10
 
     /// The mean and the standard deviation of each number.
     struct Spread: Sendable, Equatable, Codable {
@@ -274,21 +268,10 @@ extension ArrayTransform {
         case .linear, .unchanged: return example
         case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
         case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
-        case .shares(let parts):
-            let cells = parts.consecutiveRanges.map { example[$0] }
-            let sums = cells.map { $0.reduce(0, +) }
-            let total = sums.reduce(0, +)
-            return [total / energy] + shares(sums, of: total, layerFloor)
-                + zip(cells, sums).flatMap { cells, sum in
-                    hasRoots
-                        ? cells.map { sum > 0 ? ($0 / sum).squareRoot() : 0 } : shares(cells, of: sum, cellFloor)
-                }
+        case .shares(let parts): return EnergyShares(parts: parts, hasRoots: hasRoots).encoded(example, energy: energy)
         }
     }
 
-    private static func shares(_ parts: some Sequence<Float>, of sum: Float, _ floor: Float) -> [Float] {
-        parts.map { sum > 0 ? log(1 + $0 / sum / floor) : 0 }
-    }
 }
 
 // MARK: - From a network to the data
@@ -345,34 +328,9 @@ extension ArrayTransform {
         case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
         case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy)
         case .shares(let parts):
-            let total = max(0, numbers[0]) * energy
-            let energies = Self.filled(total, numbers[1...parts.count].map(Self.share))
-            var first = 1 + parts.count
-            return zip(parts, energies).flatMap { count, energy in
-                defer { first += count }
-                let shares = numbers[first..<first + count].map(energyDependence == nil ? Self.share : Self.square)
-                let cells = Self.filled(energy, shares)
-                // The energy of values below the threshold goes to the other cells.
-                let kept = cells.map(cut)
-                let sum = kept.reduce(0, +)
-                return sum > 0 ? kept.map { $0 * energy / sum } : kept
-            }
+            return EnergyShares(parts: parts, hasRoots: energyDependence != nil).decoded(
+                numbers, energy: energy, cut: cut)
         }
     }
 
-    /// The share whose logarithm a network has made, in units of the floor.
-    private static func share(_ logarithm: Float) -> Float { max(0, exp(min(mostLogarithm, logarithm)) - 1) }
-
-    /// The share whose root a network has made. Below 0, the cell is empty. If all cells of a layer are, the second term
-    /// gives the layer's energy to the cell that is nearest to 0.
-    private static func square(_ root: Float) -> Float {
-        let positive = max(0, root)
-        return positive * positive + emptyShare * exp(emptySlope * min(0, root))
-    }
-
-    /// Divides an energy in proportion to `shares`, which need not add up to 1.
-    private static func filled(_ energy: Float, _ shares: [Float]) -> [Float] {
-        let sum = shares.reduce(0, +)
-        return shares.map { sum > 0 ? $0 / sum * energy : 0 }
-    }
 }

@@ -14,9 +14,8 @@ extension StudentGraph {
         _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
         isFloat64: Bool = false, for mesh: Par04Mesh? = nil
     ) {
-        guard network.backbone == .mlp || network.backbone.family.readsArrays else { return nil }
+        guard network.backbone == .mlp || network.backbone.family.readsArrays, !network.isForeign else { return nil }
         self.init()
-        let denoiser = Denoiser(network)
         let noiseCount = sigmas.count * transform.noiseCount
         let input = mesh.map { _ in self.input("input", count: noiseCount + Par04Mesh.conditionCount) }
         let needsFloat64 = transform.needsFloat64
@@ -29,31 +28,11 @@ extension StudentGraph {
         let wide = given.count > 0 ? converted(given, toFloat64: true) : given
         let check = transform.checked(wide, &self)
         let conditions = check?.conditions ?? wide
-        var known = transform.encodedConditions(conditions, &self)
-        var examples: Value?, drawn: Value?
-        for (call, sigma) in sigmas.enumerated() {
-            var noise =
-                input.map { part($0, call * transform.noiseCount..<(call + 1) * transform.noiseCount) }
-                ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.noiseCount)
-            if let quantiles = transform.layerQuantiles, let given = known {
-                let made = transform.networkPlaces.count
-                if call == 0 {
-                    let first = part(noise, made..<transform.noiseCount)
-                    let energy = converted(part(conditions, 0..<1), toFloat64: false)
-                    let others = given.count > 1 ? part(given, 1..<given.count) : nil
-                    drawn = quantiles.drawn(
-                        chosen(self(.isFinite, first), first, constant(0)), energy: energy, others: others, &self)
-                    known = drawn.map { joined([given, quantiles.layerNumbers($0, energy: energy, &self)]) }
-                }
-                noise = part(noise, 0..<made)
-            }
-            let scaled = self(.multiply, noise, call == 0 ? denoiser.preconditioning.start(sigma) : sigma)
-            let x = examples.map { self(.add, $0, scaled) } ?? scaled
-            guard let denoised = denoised(x, sigma, known, network, weights) else { return nil }
-            examples = denoised
+        let noise = { (call: Int, graph: inout Self) in
+            input.map { graph.part($0, call * transform.noiseCount..<(call + 1) * transform.noiseCount) }
+                ?? graph.input(call == 0 ? "noise" : "noise\(call)", count: transform.noiseCount)
         }
-        guard let made = examples else { return nil }
-        let all = drawn.map { joined([self(.multiply, $0, Float(network.sigmaData)), made]) } ?? made
+        guard let all = numbers(network, weights, sigmas: sigmas, transform, conditions, noise) else { return nil }
         // The transform looks numbers up in tables, which a NaN must not reach.
         let areFinite = self(.isFinite, all)
         var values = transform.decoded(
@@ -76,24 +55,31 @@ extension StudentGraph {
         output = values
     }
 
-    /// D(x; s) = c_skip x + c_out F(c_in x; c_noise), see ``Preconditioning``.
-    private mutating func denoised(
-        _ x: Value, _ sigma: Float, _ conditions: Value?, _ network: NetworkConfiguration, _ weights: NetworkWeights
+    /// The numbers that the transform turns into an example. Our own networks start from white noise, and are not clipped.
+    private mutating func numbers(
+        _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
+        _ conditions: Value, _ allNoise: (_ call: Int, inout Self) -> Value
     ) -> Value? {
         let (denoiser, areClasses) = (Denoiser(network), network.labelCount > 0)
-        let preconditioning = denoiser.preconditioning
-        let input = self(.multiply, x, constant(preconditioning.input(sigma)))
-        let noiseLevel = preconditioning.conditioning(sigma)
-        // The files of an `mlp` keep the bytes that released versions wrote.
-        let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
-        guard
-            let output = mlp?.output(input, noiseLevel: noiseLevel, conditions: conditions, weights, &self)
-                ?? traced(
-                    denoiser, input, noiseLevel: noiseLevel, conditions: conditions, areClasses: areClasses, weights)
-        else { return nil }
-        return self(
-            .add, self(.multiply, x, constant(preconditioning.skip(sigma))),
-            self(.multiply, output, constant(preconditioning.output(sigma))))
+        let (form, encoded) = (StudentForm(denoiser, sigmas: sigmas), transform.encodedConditions(conditions, &self))
+        let first = allNoise(0, &self)
+        let drawn = transform.drawn(first, conditions, encoded: encoded, &self)
+        func noise(_ call: Int) -> Value {
+            let all = call == 0 ? first : allNoise(call, &self)
+            return drawn == nil ? all : part(all, 0..<transform.networkPlaces.count)
+        }
+        func output(_ call: Int, _ input: Value) -> Value? {
+            let (level, known) = (form.calls[call].time, drawn?.known ?? encoded)
+            // The files of an `mlp` keep the bytes that released versions wrote.
+            let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
+            return mlp?.output(input, noiseLevel: level, conditions: known, weights, &self)
+                ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
+        }
+        let made = form.written(
+            times: { self(.multiply, $1, $0) }, plus: { self(.add, $0, $1) }, noise: noise, network: output,
+            clipped: { $1 })
+        guard let made, let drawn else { return made }
+        return joined([self(.multiply, drawn.numbers, Float(network.sigmaData)), made])
     }
 }
 

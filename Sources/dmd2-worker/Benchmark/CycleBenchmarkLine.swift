@@ -1,4 +1,3 @@
-import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 package import DMDForecasts

@@ -3,7 +3,6 @@ import DMDCoordination
 import DMDDiffusion
 import DMDForecasts
 import DMDModels
-import DMDRecipe
 import DMDRuns
 package import DMDTensors
 package import DMDTraining

@@ -2,7 +2,6 @@ import DMDDiffusion
 import DMDForecasts
 import DMDKernels
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 package import DMDTraining

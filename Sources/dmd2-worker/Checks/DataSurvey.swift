@@ -1,5 +1,4 @@
 import DMDApplications
-import DMDCoordination
 package import DMDDatasets
 package import DMDFiles
 import DMDModels

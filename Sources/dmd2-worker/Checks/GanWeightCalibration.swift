@@ -3,8 +3,7 @@ import DMDCommunication
 package import DMDCoordination
 import DMDDiffusion
 import DMDModels
-import DMDRecipe
-import DMDRuns
+import DMDRules
 package import DMDTraining
 import Glibc
 

@@ -1,6 +1,5 @@
 package import DMDDatasets
 package import DMDDiffusion
-import DMDEvaluation
 import DMDFiles
 package import DMDTensors
 package import DMDTraining

@@ -3,7 +3,6 @@ import DMDApplications
 import DMDCommunication
 import DMDCoordination
 import DMDForecasts
-import DMDRecipe
 import DMDRuns
 import DMDTraining
 import Foundation

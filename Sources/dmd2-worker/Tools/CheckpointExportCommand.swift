@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDApplications
+import DMDArrays
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -8,6 +9,7 @@ import DMDLibrary
 import DMDModels
 import DMDPublished
 import DMDRuns
+import DMDShowers
 import DMDTraining
 import DMDTransforms
 import Foundation
@@ -134,7 +136,7 @@ struct CheckpointExportCommand: ParsableCommand {
 
     /// Writes a student as an ONNX model or a C file.
     private func writeProgram(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
-        let (student, kind) = (try student(export, configuration), configuration.kind as? ArrayKind)
+        let (student, kind) = (try student(export, configuration), configuration.kind as? any ArrayKind)
         let isC = output.hasSuffix(".c")
         if example != nil, student.needsDouble {
             throw CommandFailure(
@@ -190,7 +192,7 @@ struct CheckpointExportCommand: ParsableCommand {
             throw CommandFailure(.usage, "--for par04 writes an ONNX model; use --output NAME.onnx, without --example")
         }
         let student = try student(export, configuration)
-        guard let kind = configuration.kind as? ArrayKind, let mesh = try kind.par04Mesh(depthMillimetres: layerDepth)
+        guard let kind = configuration.kind as? ShowerKind, let mesh = try kind.par04Mesh(depthMillimetres: layerDepth)
         else {
             throw CommandFailure(
                 .usage,

@@ -1,8 +1,11 @@
 import ArgumentParser
+import DMDApplications
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDForecasts
 import DMDRecipe
+import DMDRules
 import DMDRuns
 import DMDTraining
 import Foundation
@@ -31,8 +34,8 @@ struct ChooseCommand: ParsableCommand {
         let minutes: Double
         let studentUpdates: Int
         let secondsPerStudentUpdate: Double
-        /// The keys that the user has set. Versions up to 0e29875 did not write them.
-        let givenKeys: [String]?
+        /// The keys that the user has set, and the times. Versions up to 0e29875 wrote neither.
+        let givenKeys: [String]?, expected: PaceWatch.Expectation?
     }
 
     /// The record with the fingerprint, which is there for people. No run reads it, so its fields may change.
@@ -71,15 +74,17 @@ struct ChooseCommand: ParsableCommand {
         }
         let recipe = try Recipe(
             source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)
-        guard store else { return ChosenRun(configuration: recipe.yaml, notes: []) }
+        guard store else { return ChosenRun(configuration: recipe.yaml, notes: [], expected: nil) }
         let record = Record(
             minutes: minutes, studentUpdates: recipe.run.distil.studentUpdates,
-            secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted())
+            secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted(), expected: recipe.expected)
         try DurableFolder.create(layout.path)
         try AtomicFile.write(recipe.yaml, to: layout.choices)
         let json = try JSONEncoder().encode(FullRecord(record: record, fingerprint: recipe.fingerprint))
         try AtomicFile.write([UInt8](json), to: layout.budget)
-        return ChosenRun(configuration: layout.choices, notes: recipe.notes + ["\(layout.choices) has these choices"])
+        return ChosenRun(
+            configuration: layout.choices, notes: recipe.notes + ["\(layout.choices) has these choices"],
+            expected: record.expected)
     }
 
     /// The run in a folder goes on. Minutes beyond those of its first start go to the student.
@@ -108,8 +113,8 @@ struct ChooseCommand: ParsableCommand {
             let note =
                 "the run in \(layout.path) goes on as it began, with \(NumberText.figure(record.minutes)) minutes"
             return ChosenRun(
-                configuration: layout.path, overrides: overrides, notes: kept + (minutes < record.minutes ? [note] : [])
-            )
+                configuration: layout.path, overrides: overrides,
+                notes: kept + (minutes < record.minutes ? [note] : []), expected: record.expected)
         }
         let updates =
             record.studentUpdates
@@ -119,8 +124,9 @@ struct ChooseCommand: ParsableCommand {
             "distil.studentLearningRate", "distil.criticLearningRate", "distil.learningRateFactor",
         ])
         let changesLength = updates != recorded.distil.studentUpdates && !givenKeys.contains("distil.studentUpdates")
-        let factor = Regime(of: recorded).learningRateFactor(planned: record.studentUpdates, updates: updates)
+        let factor = Regime(of: recorded.kind).learningRateFactor(planned: record.studentUpdates, updates: updates)
         if changesLength, !hasOwnRates, factor < 1 { longer.append("distil.learningRateFactor=\(factor)") }
-        return ChosenRun(configuration: layout.path, overrides: overrides + longer, notes: kept)
+        return ChosenRun(
+            configuration: layout.path, overrides: overrides + longer, notes: kept, expected: record.expected)
     }
 }

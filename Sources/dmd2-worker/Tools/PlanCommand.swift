@@ -1,6 +1,5 @@
 import ArgumentParser
 import DMDApplications
-import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles

@@ -6,7 +6,6 @@ import DMDLibrary
 import DMDModels
 import DMDPublished
 import DMDRuns
-import DMDTensors
 import DMDTraining
 import DMDTransforms
 import Foundation

@@ -4,7 +4,6 @@ import DMDCoordination
 import DMDFiles
 import DMDForecasts
 import DMDRuns
-import DMDTraining
 
 /// Measures how processes sum their gradients. It starts them with mpirun.
 struct ReduceBenchCommand: AsyncParsableCommand {

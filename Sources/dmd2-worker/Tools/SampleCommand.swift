@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDApplications
+import DMDArrays
 import DMDCoordination
 import DMDDatasets
 import DMDFiles
@@ -175,7 +176,7 @@ struct SampleCommand: ParsableCommand {
         guard configuration.network.textChannels == 0 else {
             throw CommandFailure(.usage, "\(folder.path) draws captions, not labels: add --prompt \"...\"")
         }
-        if let kind = configuration.kind as? ArrayKind { return try writeArrays(folder, kind) }
+        if let kind = configuration.kind as? any ArrayKind { return try writeArrays(folder, kind) }
         if format == .table, !isForNumPy {
             throw CommandFailure(.usage, "\(folder.path) draws images, not tables; use .png, .tif, .npy or .npz")
         }
@@ -251,7 +252,7 @@ struct SampleCommand: ParsableCommand {
         return try RunSampler(givenTeacherOf: configuration)
     }
 
-    private func writeArrays(_ folder: RunFolder, _ kind: ArrayKind) throws {
+    private func writeArrays(_ folder: RunFolder, _ kind: any ArrayKind) throws {
         let configuration = kind.configuration
         guard output == nil || format == .table, labels == nil else {
             throw CommandFailure(

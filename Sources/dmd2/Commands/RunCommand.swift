@@ -36,15 +36,16 @@ struct RunCommand: AsyncParsableCommand {
             options.overrides.assignments.insert(
                 contentsOf: ["launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))"], at: 0)
         }
+        var pace: PaceWatch?
         if budget.minutes != nil {
             let choice = try ChosenRun(
                 asking: [config, "--store"] + budget.arguments + options.overrides.arguments
                     + (options.fresh ? ["--fresh"] : []))
             for note in choice.notes { StandardError.write(line: note, from: "dmd2") }
-            path = choice.configuration
+            (path, pace) = (choice.configuration, choice.expected.map(PaceWatch.init))
             options.overrides.assignments = choice.overrides + options.overrides.assignments
         }
-        throw ExitCode(try await SupervisedRun(path: path, options: options, last: lastStage.until).run())
+        throw ExitCode(try await SupervisedRun(path: path, options: options, last: lastStage.until, pace: pace).run())
     }
 }
 
@@ -54,6 +55,7 @@ struct SupervisedRun {
     let options: RunOptions
     /// The stage that the run ends with. Nil means its last.
     let last: RunStage?
+    var pace: PaceWatch?
 
     /// Runs to the end and returns the coordinator's exit code.
     func run() async throws -> Int32 {
@@ -61,7 +63,7 @@ struct SupervisedRun {
         let settings = try settings(arguments)
         let folder = RunFolder(path: settings.run.folder)
         let coordinator = CoordinatorProcess(folder: folder, arguments: arguments)
-        let progress = ProgressDisplay(folder: folder)
+        let progress = ProgressDisplay(folder: folder, pace: pace)
 
         let code = try await coordinator.run(showing: progress)
 

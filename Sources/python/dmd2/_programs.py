@@ -19,7 +19,8 @@ ROUTINE = re.compile(
     "|".join(
         [
             r"(found|chose) .*",
-            r"(\w+ [\d,]+ steps? in [^,]+(, )?)+",
+            r"(\w+ [\d,]+ steps? in [^,]+, )+evaluate in .*",
+            r"training runs at .*",
             r".* has these choices",
             r"learns [^;]*",
             r"the student (starts from|is that of update) .*",

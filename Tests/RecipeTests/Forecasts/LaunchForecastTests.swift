@@ -242,9 +242,9 @@ struct LaunchForecastTests {
         #expect(row.stages.map(\.stage) == StagePlan(configuration).names)
         #expect(row.run_seconds == row.stages.reduce(0) { $0 + $1.seconds })
         let seconds = Dictionary(uniqueKeysWithValues: row.stages.map { ($0.stage, $0.seconds) })
-        // Half a millisecond of each update is for other things, and a second of the evaluation.
+        // 0.8 ms of each update is for other things, and a second of the evaluation.
         let steps = Double(configuration.teacher.steps)
-        #expect(abs((seconds["teacher"] ?? 0) - steps * (row.teacher_step_seconds + 5e-4)) < 1e-6)
+        #expect(abs((seconds["teacher"] ?? 0) - steps * (row.teacher_step_seconds + 8e-4)) < 1e-6)
         #expect(seconds["distil"] == row.distil_hours * 3600)
 
         // 100 GFLOP/s. The ranks share 1,000 images of 35 calls, in batches of 125. For the evaluation they share 500 of these,

@@ -1,4 +1,5 @@
 import DMDApplications
+import DMDArrays
 import DMDTraining
 import Testing
 import dmd2_worker

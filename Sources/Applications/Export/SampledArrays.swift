@@ -1,0 +1,111 @@
+import DMDArrays
+import DMDDatasets
+package import DMDFiles
+package import DMDLibrary
+import DMDModels
+import DMDTensors
+package import DMDTraining
+import DMDTransforms
+
+/// Arrays or a table of a run's student or teacher, in the units and the layout of the data.
+package struct SampledArrays {
+    /// Network calls for one example.
+    package let networkCalls: Int
+    /// Says that the given conditions lie outside the data; nil if they do not.
+    package let doubt: String?
+    private let table: TableFile
+
+    /// Makes examples. They have the given conditions in turn, or else those of some of the data.
+    ///
+    /// Throws: if the run has not prepared its data, if its files cannot be read, if the conditions do not fit, or if an example is
+    /// not finite.
+    package init(
+        _ sampler: RunSampler, configuration: RunConfiguration, count: Int, conditions given: [[Double]]? = nil,
+        seed: UInt64, report: (Int) -> Void = { _ in }
+    ) throws {
+        let kind = PlainArrayKind(configuration)
+        let transform = try kind.transform() ?? kind.savedTransform()
+        let conditions =
+            try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
+            ?? kind.someConditions(count: count, seed: seed)
+        var examples: [Double] = []
+        let condition = try transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData)
+        if let refusal = configuration.network.refusal(of: condition) {
+            throw DMDError.argument("conditions: \(refusal)")
+        }
+        try sampler.forEachBatch(of: condition, seed: seed) { range, rows in
+            examples += try transform.examples(
+                rows.elements, conditions: conditions[range], seed: seed, sigmaData: kind.sigmaData
+            )
+            .joined()
+            report(range.upperBound)
+        }
+        (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt(aboutAny:)))
+        let (fields, source) = (kind.fields(of: transform), kind.savedSource)
+        let form = source?.form
+        for (field, places) in zip(fields.values, fields.values.ranges) {
+            for first in stride(from: places.lowerBound, to: examples.count, by: fields.values.width) {
+                for place in (field.mask ?? []).joined() { examples[first + place] = .nan }
+            }
+        }
+        func columns(_ fields: [Field], _ numbers: [Double], adjusting: (Field) -> Field) -> [TableFile.Column] {
+            let width = fields.width
+            return zip(fields, fields.ranges).map { field, places in
+                TableFile.Column(adjusting(field)) { rows in
+                    rows.flatMap { numbers[$0 * width + places.lowerBound..<$0 * width + places.upperBound] }
+                }
+            }
+        }
+        let hasCurves = if case .columns = transform.scaling { true } else { false }
+        let values = columns(fields.values, examples) {
+            let kind = $0.mask == nil || $0.kind.isFloat ? $0.kind : .float64
+            return Field(name: $0.name, sizes: $0.sizes, kind: hasCurves ? kind : .float32, words: $0.words)
+        }
+        let known = columns(fields.conditions, Array(conditions.joined())) { field in
+            // Beside a single array, each array of conditions has two dimensions, as the CaloChallenge's.
+            let sizes =
+                form == nil && field.words == nil && configuration.network.conditionArrays == nil
+                ? [field.width] : field.sizes
+            let places = zip(fields.conditions, fields.conditions.ranges).first { $0.0 == field }?.1 ?? 0..<0
+            let own = (given ?? []).lazy.flatMap { $0[places] }
+            return Field(
+                name: field.name, sizes: sizes, kind: own.allSatisfy(field.kind.holds) ? field.kind : .float64,
+                words: field.words)
+        }
+        table = TableFile(values + known, count: count, form: form, legends: source?.legends ?? [:])
+    }
+
+    /// Writes the file, whole or not at all, in the format of its extension.
+    package func write(to path: String) throws(CheckpointError) { try table.write(to: path) }
+}
+
+extension ArrayKind {
+    /// The extension of a file of samples that is like the data's.
+    package var sampleEnding: String { savedSource?.form?.ending ?? "h5" }
+}
+
+/// Conditions, noise and the examples that a student of arrays makes from them. They are a test for its ONNX model.
+///
+/// All tensors are float32. Their shapes are `conditions` `[N, conditions]`, `noise` `[N, values]` and `examples` `[N,
+/// numbers of an example]`. A student with more calls also needs `noise1`, `noise2` and so on.
+package struct ArrayExample {
+    private let tensors: [(name: String, value: Tensor)]
+
+    /// `conditions` has a row for each example. Throws: if float32 cannot hold the student's numbers.
+    package init(_ student: Student, conditions wide: [[Double]], seed: UInt64) throws(DMDError) {
+        let conditions = wide.map { $0.map { Float($0) } }
+        let examples = try student.examples(conditions: conditions, seed: seed)
+        func matrix(_ rows: [[Float]]) -> Tensor { Tensor(Array(rows.joined()), Shape(rows.count, rows[0].count)) }
+        let noise = student.sigmas.indices.map { call in
+            let noise = RandomStream(seed: seed, purpose: .evaluationNoise, draw: call)
+                .normal(Shape(conditions.count, student.noiseCount), step: 0, firstSample: 0)
+            return (call == 0 ? "noise" : "noise\(call)", noise)
+        }
+        tensors = [("conditions", matrix(conditions))] + noise + [("examples", matrix(examples))]
+    }
+
+    /// Writes the file, whole or not at all.
+    package func write(to path: String) throws(CheckpointError) {
+        _ = try SafetensorsFile.replace(path, by: tensors, metadata: [:])
+    }
+}

@@ -1,0 +1,53 @@
+import DMDDatasets
+import DMDFiles
+package import DMDModels
+package import DMDRules
+import DMDTraining
+import DMDTransforms
+
+// What `--minutes` finds out about arrays.
+extension ArrayKind {
+    package static func survey(_ draft: inout Draft) throws -> Survey { try survey(&draft, for: .grid) }
+
+    /// `type` is a network that reads any shape, so that the files can tell theirs.
+    package static func survey(_ draft: inout Draft, for type: NetworkConfiguration.NetworkType) throws -> Survey {
+        try chooseValues(&draft)
+        if let graph = draft.run.network.graph {
+            try readFiles(into: &draft.run)
+            draft.run.network.use(graph)
+            return Survey(draft.run.network.exampleShape, count: try Self(draft.run).open().count)
+        }
+        (draft.run.network.backbone, draft.run.network.readsMaps) = (type, true)
+        try readFiles(into: &draft.run)
+        let (network, hasCurves) = (draft.run.network, !draft.run.data.transform.dividesEnergy)
+        draft.run.network.readsMaps = network.hasMapConditions && [nil, .grid].contains(draft.givenType) && hasCurves
+        let (shape, examples) = (network.exampleShape, try Self(draft.run).open())
+        if hasCurves, !draft.run.teacher.isGiven {
+            let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
+            let values = try examples.examples(some).pixels
+            let shareOfZeros = Double(values.count { $0 == 0 }) / Double(values.count)
+            draft.set("full for tables; less for series and maps, and where many values are 0") {
+                $0.data.whitening = whitening(of: shape, shareOfZeros: shareOfZeros)
+            }
+        }
+        return Survey(shape, count: examples.count)
+    }
+
+    private static func chooseValues(_ draft: inout Draft) throws {
+        let (data, hints) = (draft.run.data, draft.run.tableHints)
+        guard data.values.names.isEmpty, case .file(let path) = data.source,
+            let (names, others) = try ArrayFile.largestArrays(at: path, conditions: data.conditions, hints: hints)
+        else { return }
+        draft.run.data.values.names = names
+        draft.notes.append(
+            "learns \(names.listed()), the largest \(names.count == 1 ? "array" : "arrays")"
+                + (others.isEmpty ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions")
+        )
+    }
+
+    /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in
+    /// the noise that full whitening raises. It also turns empty regions into ripples, which a network must then draw exactly.
+    package static func whitening(of shape: ExampleShape, shareOfZeros: Double) -> Double {
+        shape.gridSizes.isEmpty ? 1 : (60 * (1 - shareOfZeros)).rounded() / 100
+    }
+}

@@ -1,0 +1,404 @@
+package import DMDDatasets
+package import DMDFiles
+import DMDModels
+import DMDRuns
+import DMDTensors
+package import DMDTraining
+package import DMDTransforms
+import Foundation
+
+// A run reads arrays in two steps. First it transforms all examples, and writes them to small files of its own. Then
+// training reads these files. The reason is speed: HDF5 files are often compressed in pieces of thousands of examples,
+// and the run's own files give access to each example.
+
+/// What a run knows about its data beside the transform. Versions up to 4662535 did not write it.
+package struct PreparedSource: Codable {
+    let count: Int
+    package let form: TableForm?
+    package let legends: [String: ArrayLegend]?
+}
+
+/// A transform with the hash of its JSON, which binds the prepared files to it. The JSON of large maps has hundreds of megabytes, so it
+/// is made only once.
+private struct HashedTransform {
+    let transform: ArrayTransform
+    let sha256: String
+
+    init(_ transform: ArrayTransform, json: Data) {
+        (self.transform, sha256) = (transform, json.withUnsafeBytes(SHA256Hasher.hash))
+    }
+}
+
+extension ArrayKind {
+    private var layout: RunFolderLayout { RunFolderLayout(configuration.run.folder) }
+    var transformFile: String { layout.latents + "/transform.json" }
+    private var sourceFile: String { layout.latents + "/source.json" }
+    package var sigmaData: Float { Float(configuration.network.sigmaData) }
+    private var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
+
+    package func preparation(of source: any ExampleSource) throws -> Preparation {
+        if let kept = source as? KeptArrays {
+            let part = Preparation.Part(files: kept.prepared.files) { _, _ in
+                throw kept.absence
+            }
+            return Preparation([part]) { kept.prepared.only(members(of: kept.count, heldOut: false)) }
+        }
+        guard let arrays = source.arrayData else { preconditionFailure("ArrayKind: \(source)") }
+        if let kept = try keptTransform(for: arrays) {
+            return preparation(of: arrays, by: kept, notes: []) { try saveSource(arrays) }
+        }
+        let (transform, notes) = try newTransform(for: arrays)
+        return preparation(of: arrays, byNew: transform, notes: notes)
+    }
+
+    private func preparation(of arrays: ArrayData, byNew transform: ArrayTransform, notes: [String]) -> Preparation {
+        // The allocator would keep the memory of the sample, and then that of the encoder.
+        SystemHeap.trim()
+        let json = transform.jsonData
+        SystemHeap.trim()
+        return preparation(of: arrays, by: HashedTransform(transform, json: json), notes: notes) {
+            try saveSource(arrays)
+            try AtomicFile.write([UInt8](json), to: transformFile)
+        }
+    }
+
+    private func preparation(
+        of arrays: ArrayData, by hashed: HashedTransform, notes: [String], begin: @escaping () throws -> Void
+    ) -> Preparation {
+        let (transform, files) = (hashed.transform, files(hashed, count: arrays.count))
+        let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
+        let part = Preparation.Part(files: files) { range, _ in
+            let rows = Tensor(uninitialized: Shape(range.count, 1, 1, prepared.rowWidth))
+            for batch in range.batches(ofRowsOf: prepared.rowWidth) {
+                let originals = try arrays.rows(batch)
+                let numbers = try encoded(originals, first: batch.lowerBound, of: arrays, by: transform)
+                let place = batch.lowerBound - range.lowerBound
+                _ = rows.samples(place..<place + batch.count).buffer
+                    .update(
+                        fromContentsOf: zip(numbers, originals).flatMap { prepared.row($0, conditions: $1.conditions) })
+            }
+            return .init(rows)
+        }
+        return Preparation([part], notes: notes, begin: begin) {
+            prepared.only(members(of: arrays.count, heldOut: false))
+        }
+    }
+
+    package func sample(of examples: any ExampleSource, count: Int) throws -> DataSample {
+        guard let arrays = examples.arrayData else { preconditionFailure("ArrayKind: \(examples)") }
+        let (transform, notes) = try newTransform(for: arrays)
+        let preparation = preparation(of: arrays, byNew: transform, notes: notes)
+        // The rules make several copies.
+        let indices = slices(of: arrays, mostNumbers: count * arrays.valueFields.width)
+        var rows: [[Float]] = []
+        try arrays.forEachRow(indices.spread(atMost: mostSampled(of: arrays) / 2)) { number, row in
+            let numbers = transform.encoded(
+                row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
+            rows.append(Array(numbers[transform.networkPlaces]))
+        }
+        return (rows, observables(transform, sample: []), preparation)
+    }
+
+    /// The memory of a rank. A transform has some numbers for each place of an example, and passes through several copies on its way
+    /// to JSON. For two maps of 721 x 1440, a rank then gets 1,640 MiB, and takes 1,250.
+    package func bytes(of examples: any ExampleSource) -> DataBytes {
+        let (kind, network) = (configuration.data.transform, configuration.network)
+        let (values, conditions) = (network.imageChannels, network.numberCount)
+        let transform = (kind == .unchanged || kind.dividesEnergy ? 25 : 130) * values + 200 * conditions
+        guard let arrays = examples.arrayData, !hasLearnt else {
+            return DataBytes(kept: 2 * transform)
+        }
+        // The sample is in float64, and once more in float32.
+        let learning =
+            2 * transform + 12 * (values + conditions) * sampleIndices(of: arrays, isEarlier: keepsEarlierWays).count
+        let rowWidth = values + 3 * conditions
+        let writing =
+            3 * transform + 8 * rowWidth * min(arrays.count, examplesPerFile(count: arrays.count, rowWidth: rowWidth))
+        return DataBytes(kept: 2 * transform, preparing: max(learning, 6 * transform, writing))
+    }
+
+    /// Neighbouring examples as the networks learn them. A transform that this version has learnt from them must give them back.
+    func encoded(_ rows: [ArrayData.Row], first: Int, of arrays: ArrayData, by transform: ArrayTransform) throws
+        -> [[Float]]
+    {
+        let isOwn = transform.conditionColumns != nil && !configuration.teacher.isGiven
+        do {
+            return try transform.encoded(rows, first: first, sigmaData: sigmaData, checksWayBack: isOwn)
+        } catch {
+            throw arrays.error(about: error, example: error.example)
+        }
+    }
+
+    // MARK: - Choosing the transform
+
+    /// The transform with which the run has prepared these data; nil if it must learn one.
+    ///
+    /// Throws: if it has prepared other data, and cannot begin again.
+    private func keptTransform(for arrays: ArrayData) throws -> HashedTransform? {
+        guard let saved = try? readTransform() else { return nil }
+        let files = files(saved, count: arrays.count)
+        let written = try? files.asWritten()
+        guard hasLearnt else {
+            return try written?.count == arrays.count && holds(files, arrays, saved.transform) ? saved : nil
+        }
+        let isComplete = !FileManager.default.fileExists(atPath: files.path(max(1, written?.fileCount ?? 0) + 1))
+        let count = savedSource?.count ?? (isComplete ? written?.count : nil) ?? arrays.count
+        guard count == arrays.count, try holds(files, arrays, saved.transform) else {
+            throw BatchFilesError.madeOtherwise(path: transformFile, what: "transform.sha256", found: "", wanted: "")
+        }
+        return saved
+    }
+
+    /// False if intact files have other first examples than the data. It compares about a million numbers.
+    private func holds(_ files: BatchFiles, _ arrays: ArrayData, _ transform: ArrayTransform) throws -> Bool {
+        guard transform.sizes == arrays.sizes, transform.conditionCount == arrays.conditionFields.width else {
+            return false
+        }
+        let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
+        let compared = (0..<arrays.count).batches(ofRowsOf: prepared.rowWidth)[0]
+        for file in 0..<files.fileCount where files.range(file).overlaps(compared) {
+            let range = files.range(file).clamped(to: compared)
+            guard let stored = try? prepared.rows(Array(range), places: 0..<prepared.rowWidth) else { continue }
+            let expected = zip(range, try arrays.rows(range)).flatMap { number, row in
+                let numbers = transform.encoded(
+                    row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
+                return prepared.row(numbers, conditions: row.conditions)
+            }
+            // Another system's logarithm can round differently, which moves a few numbers across a limit.
+            let differing = zip(stored, expected).count { !(abs($0 - $1) <= 1e-3) }
+            if 100_000 * differing > stored.count, files.isIntact(file) { return false }
+        }
+        return true
+    }
+
+    /// The transform of the teacher that is given, or else one that is learnt from the data; and what people should know about
+    /// it. Every rank gets the same result.
+    func newTransform(for arrays: ArrayData) throws -> (ArrayTransform, notes: [String]) {
+        let (kind, detector) = (configuration.data.transform, try detector(of: arrays))
+        let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
+        let isEarlier =
+            keepsEarlierWays && arrays.form == nil && !arrays.isOfPar04
+            && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
+        let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
+        let sample = try arrays.rows(indices)
+        let (transform, notes): (ArrayTransform, [String]) = try {
+            if kind == .unchanged {
+                let (ranges, read) = (try arrays.conditionRanges(), configuration.network.conditionArrays ?? [])
+                return (
+                    ArrayTransform(
+                        unchanged: sample, sizes: arrays.sizes, fields: fields, ranges: ranges, arrays: read), []
+                )
+            }
+            if !isEarlier, let given = try teachersTransform(for: arrays, fields) {
+                return (given, noteOnTeacher(given, sample, indices, arrays))
+            }
+            do {
+                let learnt = try ArrayTransform(
+                    kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
+                    whitening: configuration.data.whitening, isEarlier: isEarlier
+                ) { needsValues, visit in
+                    try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { visit($1) }
+                }
+                return (learnt, isEarlier ? [noteOnEarlierWays] : [])
+            } catch let fault as ArrayFault {
+                throw arrays.error(about: fault, example: fault.example.map { indices[$0] })
+            }
+        }()
+        return (transform, notes + (try self.notes(on: sample, of: arrays, transform)))
+    }
+
+    private var noteOnEarlierWays: String {
+        "run.defaults \(configuration.run.defaults) keeps that version's transform, which knows neither the type of each column nor "
+            + "the order of a detector's axes; for a new run, leave the key out"
+    }
+
+    /// The examples that a transform is learnt from.
+    package func sampleIndices(of arrays: ArrayData, isEarlier: Bool) -> [Int] {
+        let kind = configuration.data.transform
+        if kind != .quantiles, isEarlier || kind.dividesEnergy { return slices(of: arrays, mostNumbers: 1 << 23) }
+        // Ranks would give away the examples that the evaluation compares with.
+        let split = split(count: arrays.count)
+        if kind == .quantiles {
+            let heldOut = Set(split.heldOut)
+            return slices(of: arrays, mostNumbers: 1 << 26).filter { !heldOut.contains($0) }
+        }
+        let wanted = min(100_000, max(500, (1 << 23) / arrays.valueFields.width), mostSampled(of: arrays))
+        guard wanted < split.training.count else { return split.training }
+        // Even distances could have the period of the data.
+        let order = SampleOrder(seed: 1, count: split.training.count)
+        return (0..<wanted).map { split.training[order.sample(at: $0).index] }.sorted()
+    }
+
+    private func mostSampled(of arrays: ArrayData) -> Int {
+        configuration.mostSampledExamples(width: arrays.valueFields.width + arrays.conditionFields.width)
+    }
+
+    /// The places of examples in at least 20 slices that are spread over all the data: 500, or more if they have fewer than
+    /// `mostNumbers` numbers together, or fewer if they would take too much memory.
+    func slices(of arrays: ArrayData, mostNumbers: Int) -> [Int] {
+        let wanted = min(arrays.count, max(500, mostNumbers / arrays.valueFields.width), mostSampled(of: arrays))
+        let length = min(500, max(1, wanted / 20))
+        let slices = (wanted + length - 1) / length
+        return (0..<slices).flatMap { number in
+            let start = number * (arrays.count - length) / max(1, slices - 1)
+            return start..<start + length
+        }
+    }
+
+    /// A teacher knows the data only through the transform that it was trained with. Nil if its file has none.
+    ///
+    /// Throws: if it has learnt other columns.
+    private func teachersTransform(for arrays: ArrayData, _ fields: ArrayTransform.Fields) throws -> ArrayTransform? {
+        guard configuration.teacher.isGiven, let file = try? SafetensorsFile(path: configuration.teacher.weights),
+            let transform = (try? NetworkDescription(file))?.transform
+        else { return nil }
+        /// A single array can have any name.
+        func texts(_ fields: [Field]) -> [String] {
+            fields.map {
+                (fields.count > 1 ? $0.name : "\($0.width) numbers")
+                    + ($0.words.map { " (\($0.listed(most: 100)))" } ?? "")
+            }
+        }
+        let (own, learnt) = (
+            texts(fields.values) + texts(fields.conditions),
+            transform.fields.map { texts($0.values) + texts($0.conditions) }
+        )
+        guard learnt ?? own == own, transform.sizes == arrays.sizes,
+            transform.conditionCount == fields.conditions.width,
+            transform.fits(width: configuration.network.imageChannels, numberCount: configuration.network.numberCount)
+        else {
+            throw DataMismatch(
+                found: "the columns \(own.listed())",
+                wanted: "those of its teacher" + (learnt.map { ", \($0.listed())" } ?? ""),
+                cure: "give data.values, data.conditions and data.transform as in the teacher's run")
+        }
+        return transform.completed(fields: fields, conditionRanges: try arrays.conditionRanges())
+    }
+
+    private func noteOnTeacher(
+        _ transform: ArrayTransform, _ sample: [ArrayData.Row], _ indices: [Int], _ arrays: ArrayData
+    ) -> [String] {
+        do throws(ArrayFault) {
+            _ = try transform.encoded(sample, sigmaData: sigmaData)
+            return []
+        } catch {
+            guard case .lost(let value, let back) = error.problem, let example = error.example else { return [] }
+            return [
+                "the teacher's data had other values than these, and samples keep to those: \(value) in "
+                    + "\(arrays.place(of: error, example: indices[example])) becomes \(back)"
+            ]
+        }
+    }
+
+    // MARK: - The run's files
+
+    /// The files with the transformed examples.
+    private func files(_ hashed: HashedTransform, count: Int) -> BatchFiles {
+        BatchFiles(
+            folder: layout.latents, origin: ["transform.sha256": hashed.sha256],
+            batch: examplesPerFile(count: count, rowWidth: PreparedArrays.rowWidth(for: hashed.transform)), count: count
+        )
+    }
+
+    /// A file is made in memory, so it has at most 128 MiB.
+    private func examplesPerFile(count: Int, rowWidth: Int) -> Int {
+        min(max(1000, count / 100), configuration.boundsDataInMemory ? max(1, (1 << 25) / rowWidth) : .max)
+    }
+
+    /// Writes what the tools that use the run later must know about its data.
+    private func saveSource(_ arrays: ArrayData) throws {
+        try FileManager.default.createDirectory(atPath: layout.latents, withIntermediateDirectories: true)
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        try AtomicFile.write(
+            [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form, legends: arrays.legends))),
+            to: sourceFile)
+    }
+
+    package var savedSource: PreparedSource? {
+        FileManager.default.contents(atPath: sourceFile).flatMap {
+            try? JSONDecoder().decode(PreparedSource.self, from: $0)
+        }
+    }
+
+    /// The examples that the run has kept; nil if it has not prepared all of them. It has if another stage has begun.
+    func keptExamples() -> PreparedArrays? { hasLearnt ? try? preparedExamples() : nil }
+
+    package var outline: (any ExampleSource)? { try? KeptArrays(prepared: preparedExamples(), absence: .notOpen) }
+
+    /// All examples that the run has prepared.
+    package func preparedExamples() throws(CheckpointError) -> PreparedArrays {
+        let saved = try readTransform()
+        guard let files = try files(saved, count: 1).asWritten() else { throw noPreparedArrays }
+        return PreparedArrays(files, saved.transform, sigmaData: sigmaData)
+    }
+
+    private var noPreparedArrays: CheckpointError {
+        .mismatch(path: configuration.run.folder, reason: "it has no arrays in latents, which the stage prepare writes")
+    }
+
+    /// The transform that the run has saved.
+    ///
+    /// Throws: if it has not prepared its data yet.
+    package func savedTransform() throws(CheckpointError) -> ArrayTransform { try readTransform().transform }
+
+    private func readTransform() throws(CheckpointError) -> HashedTransform {
+        guard let json = FileManager.default.contents(atPath: transformFile) else { throw noPreparedArrays }
+        guard let transform = try? JSONDecoder().decode(ArrayTransform.self, from: json),
+            transform.isIntact
+        else { throw .damaged(path: transformFile, reason: "it is not the JSON that the stage prepare wrote") }
+        return HashedTransform(transform, json: json)
+    }
+
+    /// Returns `count` conditions of the data, in an order that the seed decides.
+    package func someConditions(count: Int, seed: UInt64 = 0) throws -> [[Double]] {
+        let prepared = try preparedExamples()
+        let order = SampleOrder(seed: seed, count: prepared.count)
+        return try prepared.conditions((0..<count).map { order.sample(at: $0).index })
+    }
+
+    /// The saved transform. That of an earlier version gets its names from the configuration, and the ranges of its conditions
+    /// from the prepared examples, if these are still there.
+    package func transform() throws(CheckpointError) -> ArrayTransform? {
+        let transform = try savedTransform()
+        guard transform.conditionColumns == nil, let prepared = try? preparedExamples(),
+            let conditions = try? prepared.conditions(Array(0..<prepared.count))
+        else { return transform }
+        let ranges = conditions.reduce(into: ConditionRanges()) { $0.add($1) }
+        return transform.completed(fields: fields(of: transform), conditionRanges: ranges.all)
+    }
+
+    /// The fields of a transform. Earlier versions had one array of float32 as the values.
+    package func fields(of transform: ArrayTransform) -> ArrayTransform.Fields {
+        let data = configuration.data
+        let names = data.source.simulatesArrays ? ["incident_energies"] : data.conditions.map(ArrayFile.fieldName)
+        return transform.fields
+            ?? .init(
+                values: [
+                    Field(
+                        name: ArrayFile.fieldName(data.values.names.first ?? ""), sizes: transform.sizes, kind: .float32
+                    )
+                ],
+                conditions: zip(names, transform.conditionWidths).map { Field(name: $0, sizes: [$1], kind: .float32) })
+    }
+}
+
+extension ArrayData {
+    fileprivate func conditionRanges() throws -> [ClosedRange<Double>] {
+        var ranges = ConditionRanges()
+        try forEachRow(0..<count, readsValues: false) { ranges.add($1.conditions) }
+        return ranges.all
+    }
+
+    fileprivate func place(of fault: ArrayFault, example: Int) -> String {
+        switch fault.place {
+        case .value(let number): place(of: example, number: number, isCondition: false)
+        case .condition(let number): place(of: example, number: number, isCondition: true)
+        }
+    }
+
+    /// The error about an example or a whole array that a transform refuses.
+    fileprivate func error(about fault: ArrayFault, example: Int?) -> DatasetError {
+        .badArray(name: example.map { place(of: fault, example: $0) } ?? values[0].name, problem: "\(fault.problem)")
+    }
+}

@@ -1,0 +1,152 @@
+import DMDDatasets
+import DMDDiffusion
+import DMDEvaluation
+import DMDFiles
+import DMDLibrary
+import DMDModels
+import DMDRuns
+import DMDTensors
+import DMDTraining
+import DMDTransforms
+
+/// The examples of the data's files before the judges. Held-out ones come first, and only these test the judges. Cells of a
+/// detector are in its order.
+struct JudgedArrays: JudgedData {
+    let examiner: Examiner
+    let indices: [Int], certifyingPlaces: [Int]
+    let originals: (searched: [Int], others: [Int])
+    /// Those of each place, in the units of the data.
+    let conditions: [[Double]]
+    let observer: ArrayObserver
+    let fields: ArrayTransform.Fields
+
+    private let kind: any ArrayKind, source: any OriginalArrays, prepared: PreparedArrays
+    /// The places of a mask, and what real examples have there.
+    private let masked: [(place: Int, value: Double)]
+
+    private var transform: ArrayTransform { prepared.transform }
+    private var seed: UInt64 { kind.configuration.run.seed }
+
+    init(_ kind: any ArrayKind, _ source: any OriginalArrays) throws {
+        let (prepared, split) = (try kind.preparedExamples(), kind.split(count: source.count))
+        let count = kind.evaluatedCount(of: source)
+        let heldOut = split.heldOut.spread(atMost: count)
+        indices = heldOut + split.training.spread(count: count - heldOut.count)
+        (certifyingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
+        conditions = try prepared.conditions(indices)
+        (self.kind, self.source, self.prepared) = (kind, source, prepared)
+
+        let some = heldOut.spread(atMost: min(5000, max(4, (1 << 21) / source.elementCount)))
+        let sample: [ArrayData.Row] = try source.rows(some).map {
+            (prepared.transform.inDetectorOrder($0.values), $0.conditions)
+        }
+        let observer = try ArrayObserver(kind, source, prepared.transform, sample: sample)
+        self.observer = observer
+        examiner = try Examiner(
+            names: observer.names, shape: observer.shape,
+            sample: zip(sample, some).map { try observer.example($0, number: $1, of: "the data") })
+        fields = kind.fields(of: prepared.transform)
+        masked = zip(fields.values, fields.values.ranges).flatMap { field, places in
+            (field.mask ?? []).joined().map { (places.lowerBound + $0, sample[0].values[places.lowerBound + $0]) }
+        }
+    }
+
+    func condition(of places: [Int]) throws -> Condition {
+        try transform.condition(places.map { conditions[$0] }, seed: seed, sigmaData: kind.sigmaData)
+    }
+
+    func rows(_ indices: [Int]) throws -> [ArrayData.Row] {
+        try source.rows(indices).map { (transform.inDetectorOrder($0.values), $0.conditions) }
+    }
+
+    func values(ofExamples indices: [Int]) throws -> [[Double]] { try rows(indices).map(\.values) }
+
+    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) throws -> [[Double]] {
+        let given = transform.conditionCount == 0 ? conditions : places[..<range.upperBound].map { conditions[$0] }
+        return try transform.examples(samples.elements, conditions: given[range], seed: seed, sigmaData: kind.sigmaData)
+            .map { masked.reduce(into: transform.inDetectorOrder($0)) { $0[$1.place] = $1.value } }
+    }
+
+    func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example {
+        try observer.example((values, conditions[place]), number: place, of: origin)
+    }
+
+    /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
+    /// does not look near.
+    private var searchesValues: Bool { kind.configuration.data.whitening > 0 }
+
+    func searchedNumbers(of samples: Tensor) throws -> Tensor {
+        let places = 0..<samples.shape[0]
+        return searchesValues ? examiner.points(try values(of: samples, places, among: Array(places))) : samples
+    }
+
+    func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
+        if searchesValues { return examiner.points(try values(ofExamples: indices)) }
+        return Tensor(
+            try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.channels))
+    }
+}
+
+/// Describes an example of an array by numbers that float32 holds.
+struct ArrayObserver {
+    /// Nil for rows.
+    let shape: ExampleShape?
+    /// The unit of the first condition, and its classes if it has any.
+    let firstCondition: (unit: ObservableUnit, words: [String]?)?
+
+    private let observables: any ArrayObservables, units: [ObservableUnit]
+    /// The numbers of a row that are not observables themselves.
+    private let further: [(place: Int, unit: ObservableUnit)]
+    private let transform: ArrayTransform, summary: ConditionSummary?
+
+    var names: [String] { units.map(\.name) }
+
+    /// `sample` has real examples, which give the units.
+    init(_ kind: any ArrayKind, _ source: any ExampleSource, _ transform: ArrayTransform, sample: [ArrayData.Row])
+        throws
+    {
+        let observables = try kind.judgedObservables(of: source)
+        let observed = sample.map(observables.values)
+        units = observables.names.enumerated().map { place, name in
+            ObservableUnit(name, values: observed.map { $0[place] })
+        }
+        shape = try kind.judgedShape(of: source)
+        further = (shape == nil ? observables.summedPlaces.spread(atMost: 2000) : []).map { place in
+            (place, ObservableUnit("", values: sample.map { $0.values[place] }))
+        }
+        firstCondition = kind.fields(of: transform).conditions.first.map {
+            (ObservableUnit($0.name(ofNumber: 0).onOneLine, values: sample.map { $0.conditions[0] }), $0.words)
+        }
+        (self.observables, self.transform) = (observables, transform)
+        summary = kind.configuration.network.conditionArrays.map(ConditionSummary.init)
+    }
+
+    /// `number` and `origin` name the example if an observable is not finite.
+    func observables(of row: ArrayData.Row, number: Int, of origin: String) throws(NotFinite) -> [Float] {
+        let values = zip(units, observables.values(row)).map { $0($1) }
+        guard let place = values.firstIndex(where: { !$0.isFinite }) else { return values }
+        throw NotFinite(
+            "\(units[place].name) in the evaluation's example \(number) of \(origin)",
+            cure: "take another unit for the data")
+    }
+
+    func example(_ row: ArrayData.Row, number: Int, of origin: String) throws(NotFinite) -> Examiner.Example {
+        let own = further.map { $1(row.values[$0]) } + observables.statistics(row)
+        return .init(
+            values: row.values, observables: try observables(of: row, number: number, of: origin),
+            statistics: encoded(row.conditions).spread(atMost: 500) + own)
+    }
+
+    /// What a certificate compares. Each list of `observables` may go on with others.
+    func observed(_ observables: [[Float]], conditions: [[Double]]) -> ObservedExamples {
+        ObservedExamples(
+            observables: observables.map { Array($0.prefix(units.count)) },
+            conditions: conditions.map { row in firstCondition.map { [$0.unit(row[0])] } ?? [] },
+            encodedConditions: conditions.map(encoded))
+    }
+
+    private func encoded(_ conditions: [Double]) -> [Float] {
+        let numbers = transform.encoded(conditions: conditions)
+        return summary?(numbers) ?? numbers
+    }
+}

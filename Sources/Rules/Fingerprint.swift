@@ -1,0 +1,57 @@
+package import DMDDatasets
+import DMDDiffusion
+package import DMDModels
+import DMDTensors
+package import DMDTraining
+import DMDTransforms
+
+/// What the rules know about the data and the teacher. A run stores it beside its choices.
+package struct Fingerprint: Sendable, Encodable {
+    /// The best guess of an example from its conditions, and what this leaves to be drawn.
+    package struct Guess: Sendable, Encodable {
+        let channels: [Baseline.Channel]
+        package let rest: Spectrum
+
+        package init(_ channels: [Baseline.Channel], leaving rest: Spectrum) {
+            (self.channels, self.rest) = (channels, rest)
+        }
+    }
+
+    package var spectrum: Spectrum
+    package var weightCount: Int
+    package var teacherIsGiven = false
+    /// True if the values are pixels between -1 and 1, which no transform has standardised.
+    package var arePixels = false
+    /// The least and the greatest value, if many examples reach them.
+    package var bounds: [Double]?
+    package var guess: Guess?
+    /// The strongest waves of the examples. They are only looked for if the student can start from them.
+    package var waves: [Wave] = []
+
+    package init(_ spectrum: Spectrum, weightCount: Int) { (self.spectrum, self.weightCount) = (spectrum, weightCount) }
+
+    /// Measures some examples, which are in the networks' numbers.
+    package init(of sample: [[Float]], _ kind: any DataKind, weightCount: Int) {
+        let run = kind.configuration
+        self.init(Spectrum(of: sample), weightCount: weightCount)
+        (teacherIsGiven, arePixels) = (run.teacher.isGiven, kind.valuesAreBounded)
+        // Latents do not exist before the run, and their pictures say nothing about them.
+        guard run.network.isForeign, run.data.autoencoder.isEmpty else { return }
+        bounds = ValueLevels(sample).bounds.map { $0.map(Double.init) }
+        let shape = run.network.exampleShape
+        if weightCount >= Regime.largeWeightCount, shape.gridSizes.count == 2, !run.network.hasMapConditions {
+            waves = Wave.strongest(Regime.waveCount, in: sample, sizes: shape.sizes)
+        }
+    }
+}
+
+extension Fingerprint.Guess {
+    /// Fits a baseline to `count` examples, unless the network has one. Nil if it cannot have any.
+    package init?(of examples: any ExampleSource, count: Int, _ network: NetworkConfiguration) throws {
+        guard network.canHaveBaseline else { return nil }
+        let (x, condition) = try examples.examples((0..<examples.count).spread(atMost: count)).batch
+        let (rows, own) = ((0..<condition.count).map { x.samples($0..<$0 + 1).elements }, network.baseline.channels)
+        channels = own.isEmpty ? Baseline.fitted(to: rows, conditions: condition.numbers, network) : own
+        rest = Spectrum(of: Baseline.residuals(of: rows, conditions: condition.numbers, channels, network))
+    }
+}

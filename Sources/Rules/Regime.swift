@@ -1,0 +1,61 @@
+package import DMDModels
+package import DMDTraining
+
+/// A column of the table of rules: all that `--minutes` does in its own way for some runs.
+package struct Regime: Sendable {
+    /// What suits ten minutes on two cores. `Sizes` scales it to other budgets.
+    package struct Workload: Sendable {
+        /// The floating-point operations of one call for one example.
+        package let callOperations: Double
+        package let batch: Double
+        package let leastMicrobatch: Int
+
+        package init(callOperations: Double, batch: Double, leastMicrobatch: Int) {
+            (self.callOperations, self.batch, self.leastMicrobatch) = (callOperations, batch, leastMicrobatch)
+        }
+
+        static let rows = Self(callOperations: 6e5, batch: 512, leastMicrobatch: 32)
+        static let grids = Self(callOperations: 3.8e7, batch: 32, leastMicrobatch: 4)
+    }
+
+    private(set) var rules: [Rule] = []
+    /// A type of network in place of those for rows and grids, and its sizes from the smallest, 0, upwards.
+    package var network:
+        (type: NetworkConfiguration.NetworkType, sized: @Sendable (NetworkConfiguration, Int) -> NetworkConfiguration)?
+    package var ownWorkload: Workload?
+    /// A network with cheaper calls gets the batch of rows, because a smaller one would take less time than the optimiser.
+    package var cheapCallOperations = 0.0
+    /// The fraction of the training time; nil if it follows from `imitate.distance`.
+    package var imitationShare: Double?
+    /// The factor of the student's and the critic's learning rate, for a number of the student's updates.
+    package var lengthFactor: @Sendable (_ updates: Int) -> Double = { _ in 1 }
+
+    package func workload(isRow: Bool) -> Workload { ownWorkload ?? (isRow ? .rows : .grids) }
+
+    /// This regime with further rules, which replace those for the same keys. Traps: if two of them have one key.
+    package func with(_ own: [Rule], _ change: (inout Self) -> Void = { _ in }) -> Self {
+        let keys = Set(own.map { $0.key as AnyKeyPath })
+        precondition(keys.count == own.count, "Regime: a key has two rules")
+        var regime = self
+        regime.rules = rules.filter { !keys.contains($0.key) } + own
+        change(&regime)
+        return regime
+    }
+
+    /// The `distil.learningRateFactor` of a run whose rates were chosen for `planned` updates of the student, and that now gets `updates`.
+    package func learningRateFactor(planned: Int, updates: Int) -> Double {
+        (lengthFactor(updates) / lengthFactor(planned)).readable()
+    }
+}
+
+extension Regime {
+    /// The column of a run with this kind of data. It `hasWaves` if they are found, but not yet among its keys.
+    package init(of kind: any DataKind, hasWaves: Bool = false) {
+        let network = kind.configuration.network
+        if network.isForeign {
+            self = hasWaves || !network.startWaves.isEmpty ? .largeTeacher : .foreignTeacher
+        } else {
+            self = (kind as? any KindWithRules)?.regime ?? .general
+        }
+    }
+}
