@@ -265,16 +265,16 @@ package struct Recipe {
             (.teacher, run.teacher.steps), (.classifier, run.classifier.steps), (.imitate, run.imitate.steps),
             (.distil, run.distil.studentUpdates),
         ]
+        func duration(_ stage: RunStage) -> String { NumberText.duration(seconds: pace.seconds(of: stage, run)) }
         let lengths = steps.filter { pace.seconds(of: $0, steps: $1, run) > 0 }.map {
-            "\($0.rawValue) \(counted($1, "step")) in \(NumberText.duration(seconds: pace.seconds(of: $0, run)))"
+            "\($0.rawValue) \(NumberText.count($1)) \($1 == 1 ? "step" : "steps") in \(duration($0))"
         }
         let total = RunStage.allCases.reduce(pace.startSeconds) { $0 + pace.seconds(of: $1, run) }
         return [
             "found \(NumberText.count(survey.count)) \(survey.description ?? "\(kind) of \(size)")",
             "chose \(run.teacher.isGiven ? "the teacher's" : "a") network of \(NumberText.count(weightCount)) weights (\(run.network.backbone.rawValue)), "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
-            (lengths + ["evaluate in \(NumberText.duration(seconds: pace.seconds(of: .evaluate, run)))"]).joined(
-                separator: ", "),
+            (lengths + ["evaluate in \(duration(.evaluate))"]).joined(separator: ", "),
         ]
             + (total > 1.2 * budget.seconds
                 ? ["these minutes are too few: the run will take about \(NumberText.duration(seconds: total))"] : [])
