@@ -29,7 +29,7 @@ package struct DataForecast: Sendable {
     package init(_ configuration: RunConfiguration, preparation: Preparation? = nil) throws {
         let kind = configuration.kind
         let examples = try kind.open()
-        bytes = configuration.kind.dataBytes(of: examples)
+        bytes = kind.dataBytes(of: examples)
         count = examples.count
         evaluated = kind.evaluatedCount(of: examples)
         let heldOut = max(1, min(evaluated, count / 5))

@@ -70,7 +70,7 @@ package struct WeightsExport: Sendable {
         metadata = origin.merging([
             "configuration.sha256": manifest.metadata["configuration.sha256"] ?? "",
             "configuration": configuration.canonicalText,
-        ]) { $1 }.merging(description.metadata) { $1 }.merging(ForeignSampler(description)?.metadata ?? [:]) { $1 }
+        ]) { $1 }.merging(description.metadata) { $1 }
     }
 
     /// The weights as a network of this layout, in float32.
@@ -105,7 +105,7 @@ package struct WeightsExport: Sendable {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             var writer = try SafetensorsWriter(
                 path: temporary, tensors.map { ($0.name, $0.shape, inHalfPrecision ? .float16 : .float32) },
-                metadata: metadata)
+                metadata: metadata.merging(ForeignSampler(description)?.metadata ?? [:]) { $1 })
             for (name, shape) in tensors {
                 let value = Tensor(uninitialized: Shape(shape))
                 try read(name, into: value)
