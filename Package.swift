@@ -84,6 +84,7 @@ let package = Package(
         cLibrary("HEIF"),
         cLibrary("TIFF"),
         cLibrary("Zlib"),
+        cLibrary("Digits"),
         cLibrary("HDF5", pkgConfig: "hdf5"),
         cLibrary("LMDB"),
         cLibrary("OpenSSL"),
@@ -100,12 +101,14 @@ let package = Package(
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
         module(
             "Datasets",
-            ["DMDFiles", "CDMDZlib", "CDMDHDF5", "CDMDLMDB", .product(name: "SwiftCSV", package: "SwiftCSV")],
-            resources: [.embedInCode("Resources/digits.csv.gz")]),
+            [
+                "DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDHDF5", "CDMDLMDB",
+                .product(name: "SwiftCSV", package: "SwiftCSV"),
+            ]),
         module(
-            "Runs",
-            ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams] + nio,
+            "Runs", ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams],
             plainSettings),
+        module("Pages", ["DMDRuns", "DMDCoordination"] + nio, plainSettings),
         // The method and the networks
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
@@ -138,8 +141,8 @@ let package = Package(
         module(
             "Rules",
             [
-                "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDRuns", "DMDTensors", "DMDTraining",
-                "DMDTransforms", "DMDModels",
+                "DMDFiles", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDRuns", "DMDTensors",
+                "DMDTraining", "DMDTransforms", "DMDModels",
             ]),
         module(
             "Arrays",
@@ -163,8 +166,8 @@ let package = Package(
         module(
             "Forecasts",
             [
-                "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels", "DMDEvaluation",
-                "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
+                "DMDFiles", "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels",
+                "DMDEvaluation", "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
             ]),
         module(
             "Recipe",
@@ -177,11 +180,11 @@ let package = Package(
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
         program(
             "dmd2-coordinator",
-            ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, logging, subprocess, systemPackage]),
+            ["DMDPages", "DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, logging, subprocess, systemPackage]),
         program(
             "dmd2-worker",
             [
-                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms",
+                "DMDPages", "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms",
                 "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers", "DMDModels", "DMDDiffusion", "DMDTensors",
                 "DMDKernels", "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
                 argumentParser, logging, subprocess, systemPackage,
@@ -204,6 +207,7 @@ let package = Package(
         tests("Tensors", ["DMDTensors", "DMDKernels"]),
         tests("Communication", ["DMDCommunication", "DMDCoordination", "DMDTensors", "DMDKernels"]),
         tests("Datasets", ["DMDDatasets", "DMDFiles", "DMDTestSupport"], resources: [.copy("Fixtures")]),
+        tests("Pages", ["DMDCoordination", "DMDRuns", "DMDTestSupport", "DMDPages"]),
         tests("Runs", ["DMDRuns", "DMDCoordination", "DMDTestSupport"]),
         tests(
             "Diffusion",
@@ -222,7 +226,10 @@ let package = Package(
             resources: [.copy("Fixtures")]),
         tests(
             "Library",
-            ["DMDLibrary", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles", "DMDTestSupport"]),
+            [
+                "DMDShowers", "DMDLibrary", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDFiles",
+                "DMDTestSupport",
+            ]),
         tests(
             "Training",
             [
@@ -243,7 +250,7 @@ let package = Package(
         tests(
             "dmd2-worker",
             [
-                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDModels",
+                "DMDPages", "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDModels",
                 "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication",
                 "DMDCoordination", "DMDTrainingTestSupport", logging,
             ]),

@@ -2,8 +2,8 @@ package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 package import DMDEvaluation
-import DMDFiles
-package import DMDModels
+package import DMDFiles
+import DMDModels
 package import DMDRuns
 import DMDTensors
 package import DMDTraining

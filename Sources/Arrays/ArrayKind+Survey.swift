@@ -1,5 +1,5 @@
 import DMDDatasets
-import DMDFiles
+package import DMDFiles
 package import DMDModels
 package import DMDRules
 import DMDTraining

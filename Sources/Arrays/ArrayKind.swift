@@ -1,8 +1,8 @@
 import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
-import DMDFiles
-package import DMDModels
+package import DMDFiles
+import DMDModels
 package import DMDRules
 package import DMDRuns
 import DMDTensors

@@ -177,7 +177,7 @@ extension ArrayKind {
         let (kind, detector) = (configuration.data.transform, try detector(of: arrays))
         let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
         let isEarlier =
-            keepsEarlierWays && arrays.form == nil && !arrays.isOfPar04
+            keepsEarlierWays && arrays.form == nil && !arrays.hasReversedAxes
             && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
         let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
         let sample = try arrays.rows(indices)
@@ -308,11 +308,8 @@ extension ArrayKind {
     /// Writes what the tools that use the run later must know about its data.
     private func saveSource(_ arrays: ArrayData) throws {
         try FileManager.default.createDirectory(atPath: layout.latents, withIntermediateDirectories: true)
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        try AtomicFile.write(
-            [UInt8](encoder.encode(PreparedSource(count: arrays.count, form: arrays.form, legends: arrays.legends))),
-            to: sourceFile)
+        let source = PreparedSource(count: arrays.count, form: arrays.form, legends: arrays.legends)
+        try AtomicFile.write([UInt8](JSONEncoder.sorted().encode(source)), to: sourceFile)
     }
 
     package var savedSource: PreparedSource? {

@@ -15,15 +15,6 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
         @OrNull package var certificate: Certificate?
         package var copies: Copies?
 
-        package init(networkCalls: Int, frechetDistance: Double?, certificate: Certificate?) {
-            (self.networkCalls, self.frechetDistance, self.certificate) = (networkCalls, frechetDistance, certificate)
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case networkCalls = "network_calls"
-            case frechetDistance = "frechet_distance"
-            case certificate, copies
-        }
     }
 
     package var teacher: Generator, student: Generator
@@ -38,21 +29,10 @@ package struct ArrayResult: EvaluationResult, Codable, Equatable {
     /// Nil if there are too few examples.
     package var verdict: Judgement?
     /// Says which figures need more examples; empty if none do.
-    private var note = ""
-
-    package init(
-        teacher: Generator, student: Generator, frechetDistanceOfData: Double?,
-        studentAgainstTeacher: Certificate.Separability?, examples: Int, seed: UInt64, note: String
-    ) {
-        (self.teacher, self.student, self.frechetDistanceOfData) = (teacher, student, frechetDistanceOfData)
-        (self.studentAgainstTeacher, self.examples, self.seed) = (studentAgainstTeacher, examples, seed)
-        self.note = note
-    }
+    var note = ""
 
     private enum CodingKeys: String, CodingKey {
-        case teacher, student, examples, seed, verdict
-        case frechetDistanceOfData = "frechet_distance_of_data"
-        case studentAgainstTeacher = "student_against_teacher"
+        case teacher, student, examples, seed, verdict, frechetDistanceOfData, studentAgainstTeacher
     }
 }
 

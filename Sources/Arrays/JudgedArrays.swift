@@ -83,7 +83,7 @@ struct JudgedArrays: JudgedData {
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
         if searchesValues { return examiner.points(try values(ofExamples: indices)) }
         return Tensor(
-            try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.channels))
+            try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.elementCount))
     }
 }
 

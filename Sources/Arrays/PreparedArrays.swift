@@ -1,5 +1,5 @@
 package import DMDDatasets
-import DMDFiles
+package import DMDFiles
 import DMDTraining
 import DMDTransforms
 
@@ -7,7 +7,6 @@ import DMDTransforms
 ///
 /// A row of these files is an example as the networks learn it, and then its conditions in the units of the data.
 package struct PreparedArrays: ExampleSource {
-    package let height = 1, width = 1, classCount = 1, memoryByteCount = 0
     let files: BatchFiles
     let transform: ArrayTransform
     /// The deviation of each number.
@@ -20,11 +19,14 @@ package struct PreparedArrays: ExampleSource {
         (self.files, self.transform, self.sigmaData, self.members) = (files, transform, sigmaData, members)
     }
 
-    package var channels: Int { transform.networkPlaces.count }
+    /// That of the data, unless the transform adds numbers or changes their order.
+    package var shape: ExampleShape {
+        let count = transform.networkPlaces.count
+        return ExampleShape(arraySizes: count == sizes.reduce(1, *) && transform.cellPlaces == nil ? sizes : [count])
+    }
     /// The sizes of an example in the data.
     var sizes: [Int] { transform.sizes }
     package var count: Int { members?.count ?? files.count }
-    package var labels: [Int] { [Int](repeating: 0, count: count) }
 
     /// The same files with only some of their examples.
     func only(_ members: Subset) -> Self { Self(files, transform, sigmaData: sigmaData, members: members) }
@@ -74,7 +76,7 @@ package struct PreparedArrays: ExampleSource {
         let rows = try rows(indices, places: 0..<size)
         let starts = stride(from: 0, to: rows.count, by: size)
         var pixels: [Float] = []
-        pixels.reserveCapacity(indices.count * channels)
+        pixels.reserveCapacity(indices.count * made.count)
         for start in starts { pixels += rows[start + made.lowerBound..<start + made.upperBound] }
         return LabelledImages(
             pixels: pixels, labels: indices.map { _ in 0 },
@@ -83,7 +85,7 @@ package struct PreparedArrays: ExampleSource {
                     conditions: conditions(ofPieces: rows[$0 + made.upperBound..<$0 + size]),
                     drawn: rows[$0..<$0 + made.lowerBound], sigmaData: sigmaData)
             },
-            height: 1, width: 1, channels: channels, classCount: 1)
+            shape: shape)
     }
 
     /// Some examples as the transform gives them back.
@@ -96,19 +98,13 @@ package struct PreparedArrays: ExampleSource {
     }
 }
 
-/// The arrays of a run before it has prepared them. Each example is an image of one pixel, and its conditions are the image's
-/// numbers.
+/// The arrays of a run before it has prepared them.
 protocol OriginalArrays: ExampleSource {
     /// Some examples in the units of the data.
     func rows(_ indices: [Int]) throws -> [ArrayData.Row]
 }
 
 extension OriginalArrays {
-    var height: Int { 1 }
-    var width: Int { 1 }
-    var classCount: Int { 1 }
-    var labels: [Int] { [Int](repeating: 0, count: count) }
-    var memoryByteCount: Int { 0 }
 
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
         let rows: [ArrayData.Row]
@@ -117,8 +113,7 @@ extension OriginalArrays {
         }
         return LabelledImages(
             pixels: rows.flatMap { $0.values.map { Float($0) } }, labels: indices.map { _ in 0 },
-            numbers: rows.map { $0.conditions.map { Float($0) } }, height: 1, width: 1, channels: channels,
-            classCount: 1)
+            numbers: rows.map { $0.conditions.map { Float($0) } }, shape: shape)
     }
 }
 
@@ -126,7 +121,7 @@ extension OriginalArrays {
 struct ArrayExamples: OriginalArrays {
     let arrays: ArrayData
 
-    var channels: Int { arrays.valueFields.width }
+    var shape: ExampleShape { ExampleShape(arraySizes: arrays.sizes) }
     var count: Int { arrays.count }
 
     func rows(_ indices: [Int]) throws -> [ArrayData.Row] { try arrays.rows(indices) }
@@ -138,7 +133,7 @@ struct KeptArrays: OriginalArrays {
     /// Why the files cannot be opened.
     let absence: DatasetError
 
-    var channels: Int { prepared.sizes.reduce(1, *) }
+    var shape: ExampleShape { ExampleShape(arraySizes: prepared.sizes) }
     var count: Int { prepared.count }
 
     func rows(_ indices: [Int]) throws -> [ArrayData.Row] { try prepared.decoded(indices) }

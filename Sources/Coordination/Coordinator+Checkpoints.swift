@@ -101,11 +101,4 @@ package struct PublishedCheckpoints: Equatable, Sendable {
         checkpoints.removeAll(where: discarded.contains)
         return discarded.map(\.step).max()
     }
-
-    /// The same checkpoints, with times on another clock, which is ahead by `seconds`.
-    package func shifted(by seconds: Double) -> PublishedCheckpoints {
-        var shifted = self
-        for index in checkpoints.indices { shifted.checkpoints[index].time += seconds }
-        return shifted
-    }
 }

@@ -40,7 +40,7 @@ package enum ExitStatus: Int32, Codable, Sendable, CaseIterable {
 }
 
 /// An error with the exit status of a program that fails because of it.
-package protocol ErrorWithExitStatus: Error {
+package protocol ErrorWithExitStatus: Error, CustomStringConvertible {
     var exitStatus: ExitStatus { get }
 }
 

@@ -115,11 +115,7 @@ package struct HostListError: Error, Sendable, Equatable, CustomStringConvertibl
     package var line: Int
     package var text: String
     /// What to write instead, and why.
-    package var advice: String
-
-    package init(line: Int, text: String, advice: String = HostListError.forms) {
-        (self.line, self.text, self.advice) = (line, text, advice)
-    }
+    package var advice = HostListError.forms
 
     /// The lines that are always understood.
     package static let forms = "write NAME, NAME slots=N or NAME:N"
@@ -196,9 +192,7 @@ struct HostLineParser {
 
     /// Returns the name if it is one. This is strict, because the names go onto mpirun's command line.
     static func checked(name: String) throws(Fault) -> String {
-        let strange = name.first {
-            !($0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "-" || $0 == "_"))
-        }
+        let strange = name.first { !String($0).isPlainWord() }
         switch strange {
         case "@":
             throw Fault(

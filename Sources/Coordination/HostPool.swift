@@ -87,9 +87,7 @@ package struct HostPool: Equatable, Sendable {
         let slots = Dictionary(uniqueKeysWithValues: Self.merged(list).map { ($0.name, $0.slots) })
         for index in hosts.indices {
             let now = slots[hosts[index].name] ?? 0
-            if now == hosts[index].slots {
-                hosts[index].proposedSlots = nil
-            } else if now == hosts[index].proposedSlots {
+            if now == hosts[index].slots || now == hosts[index].proposedSlots {
                 hosts[index].slots = now
                 hosts[index].proposedSlots = nil
             } else {

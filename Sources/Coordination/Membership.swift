@@ -79,9 +79,8 @@ package struct Membership: Equatable, Sendable {
 
     /// A rank says hello; saying it again changes nothing but the time it was heard.
     package mutating func hello(rank: Int, host: String, pid: Int32, at now: Double) {
-        if var member = members[rank], member.pid == pid, member.host == host {
-            member.heardAt = now
-            members[rank] = member
+        if let member = members[rank], member.pid == pid, member.host == host {
+            members[rank]?.heardAt = now
         } else {
             members[rank] = Member(host: host, pid: pid, heartbeat: Heartbeat(), heardAt: now, progressedAt: now)
         }

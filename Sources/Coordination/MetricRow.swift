@@ -74,10 +74,7 @@ extension MetricColumns: Codable {
         wrappedValue = Self.rows(of: columns)
     }
 
-    package func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(Self.columns(of: wrappedValue))
-    }
+    package func encode(to encoder: any Encoder) throws { try Self.columns(of: wrappedValue).encode(to: encoder) }
 
     /// The columns of rows, in the order in which their metrics first occur.
     private static func columns(of rows: [MetricRow]) -> [Column] {

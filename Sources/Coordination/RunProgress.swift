@@ -142,9 +142,12 @@ package struct RunProgress: Sendable {
         guard scheduler?.declaration.name == stage else { return .refused }
         var decided = decideRatio(launchNumber: launchNumber)
         if scheduler?.isUndecided(from: step) == false,
-            let decision = scheduler?.spaceSaves(stepsPerSecond: stepsPerSecond)
+            let decision = scheduler?.spacing.decide(stepsPerSecond: stepsPerSecond)
         {
-            decided.append(.event(launchNumber: launchNumber, decision.event(of: stage)))
+            let event = RunEvent.savesSpaced(
+                stage: stage, interval: decision.interval, before: decision.before, stallSeconds: decision.stallSeconds,
+                stepsPerSecond: decision.stepsPerSecond)
+            decided.append(.event(launchNumber: launchNumber, event))
         }
         guard let grant = scheduler?.window(from: step, stepsPerSecond: stepsPerSecond) else {
             return scheduler?.isUndecided(from: step) == true ? .undecided : .refused
@@ -207,7 +210,9 @@ package struct RunProgress: Sendable {
         let stage = scheduler?.declaration.name
         for row in metrics {
             if row.stage == stage { latestMetrics[row.name] = row.value }
-            if row.stage == stage, row.name == MetricRow.stallSeconds { scheduler?.noteSave(stallSeconds: row.value) }
+            if row.stage == stage, row.name == MetricRow.stallSeconds {
+                scheduler?.spacing.note(stallSeconds: row.value)
+            }
             histories[row.stage, default: StudentHistory()].add(row)
         }
         let entries = [JournalEntry.metrics(rows: metrics)]
@@ -219,7 +224,12 @@ package struct RunProgress: Sendable {
         } else if health?.grade == .collapsed, let cause = health?.cause {
             note(collapse: cause, at: metrics.last { $0.stage == stage }?.step ?? step)
         }
-        if let collapse { return entries + [.event(launchNumber: launchNumber, collapse.event)] }
+        if let collapse {
+            let event = RunEvent.collapsed(
+                stage: stage, step: collapse.step, cause: collapse.cause, lastSoundStep: collapse.lastSoundStep,
+                studentUpdates: collapse.studentUpdates)
+            return entries + [.event(launchNumber: launchNumber, event)]
+        }
         guard let health, (health.grade == .unhealthy) != (before == .unhealthy) else { return entries }
         return entries + [
             .event(
@@ -339,21 +349,5 @@ extension RatioControl.Decision {
             stage: stage, step: firstStep, steps: totalSteps, from: from, ratio: to, reason: reason,
             studentUpdates: evidence.updates, measuredSteps: "\(evidence.firstStep)-\(evidence.lastStep)",
             criticLag: evidence.lag, brightnessSwing: evidence.swing, earlierBrightnessSwing: evidence.earlierSwing)
-    }
-}
-
-extension SaveSpacing.Decision {
-    /// The decision and its evidence.
-    fileprivate func event(of stage: String) -> RunEvent {
-        .savesSpaced(
-            stage: stage, interval: interval, before: before, stallSeconds: stallSeconds,
-            stepsPerSecond: stepsPerSecond)
-    }
-}
-
-extension Collapse {
-    /// The event for the journal, with all facts about the collapse.
-    fileprivate var event: RunEvent {
-        .collapsed(stage: stage, step: step, cause: cause, lastSoundStep: lastSoundStep, studentUpdates: studentUpdates)
     }
 }

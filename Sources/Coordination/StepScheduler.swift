@@ -23,7 +23,7 @@ package struct StepScheduler: Codable, Equatable, Sendable {
     /// Chooses the ratio if it is automatic, otherwise nil.
     private var control: RatioControl?
     private var lastWindow: PlanWindow?
-    private var spacing: SaveSpacing
+    var spacing: SaveSpacing
     /// These stay here after they are granted, because a rank may die before it reaches them.
     private var savesAsked: Set<Int> = []
 
@@ -105,14 +105,6 @@ package struct StepScheduler: Codable, Equatable, Sendable {
         let segment = ratios.setRatio(decision.to, fromStep: decision.firstStep)
         self.ratios = ratios
         return (decision, segment)
-    }
-
-    /// Notes for how many seconds a save stalled training.
-    mutating func noteSave(stallSeconds: Double) { spacing.note(stallSeconds: stallSeconds) }
-
-    /// Decides from the cost of the last save how far apart saves are. Returns nil if nothing changes.
-    mutating func spaceSaves(stepsPerSecond: Double) -> SaveSpacing.Decision? {
-        spacing.decide(stepsPerSecond: stepsPerSecond)
     }
 
     /// The step before which this run of the stage ends.

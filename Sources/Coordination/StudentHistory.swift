@@ -23,20 +23,22 @@ package enum StudentMetric: String, Codable, Sendable, CaseIterable {
     case headLoss = "loss.head"
     case realLogit = "logit.real"
     case generatedLogit = "logit.generated"
+
+    fileprivate var isOfStudent: Bool { ![.headLoss, .realLogit, .generatedLogit].contains(self) }
 }
 
 /// The measurements of a stage's student updates, by step. Metrics may come in any order, and again after a restart.
 package struct StudentHistory: Equatable, Sendable {
     /// The values of one student update. Values that were not measured are missing.
     package struct Update: Equatable, Sendable {
-        private var values = [Double?](repeating: nil, count: StudentMetric.allCases.count)
+        private var values: [StudentMetric: Double] = [:]
 
         package init() {}
 
         /// The value of a metric, nil while it has not arrived or if the run does not measure it.
         package subscript(metric: StudentMetric) -> Double? {
-            get { values[metric.ordinal] }
-            set { values[metric.ordinal] = newValue }
+            get { values[metric] }
+            set { values[metric] = newValue }
         }
 
         /// True if all of these have arrived.
@@ -77,29 +79,6 @@ package struct StudentHistory: Equatable, Sendable {
         updates = updates.filter { $0.key < step }
         steps.removeAll { $0 >= step }
     }
-}
-
-extension StudentMetric {
-    /// The case's place among all.
-    fileprivate var ordinal: Int {
-        switch self {
-        case .brightness: 0
-        case .dataBrightness: 1
-        case .brightnessSquare: 2
-        case .contrast: 3
-        case .dataContrast: 4
-        case .criticError: 5
-        case .teacherError: 6
-        case .matchingGradient: 7
-        case .ganGradient: 8
-        case .dataBrightnessSquare: 9
-        case .headLoss: 10
-        case .realLogit: 11
-        case .generatedLogit: 12
-        }
-    }
-
-    fileprivate var isOfStudent: Bool { ordinal < 10 }
 }
 
 /// Compares two gradients at the student's images: that of the GAN and that of distribution matching.

@@ -172,22 +172,17 @@ package struct Supervisor: Sendable {
             hasBeenComplete = true
             impossibleSince = nil
             if state == .launching { state = .running }
-            return []
         case .progressed:
             restartsUsed = 0
-            return []
         case .finished:
             finishedAt = finishedAt ?? now
-            return []
         case .workerFailed(let rank, let host, let exitCode, let reason):
             // The first report names the cause; the others follow from it.
             let place = host.map { " on \($0)" } ?? ""
             if reportedFailure == nil { reportedFailure = (exitCode, "rank \(rank)\(place): \(reason)") }
-            return []
         case .rankLost(let reason, let isHost): return reap(reason: reason, isHost: isHost, at: now)
         case .resizeWanted(let reason):
             if state == .running { state = .resizing(reason: reason) }
-            return []
         case .collapsed(let reason):
             collapse = collapse ?? reason
             return reap(reason: reason, at: now)
@@ -209,6 +204,7 @@ package struct Supervisor: Sendable {
             return reap(reason: "stopped", at: now)
         case .tick: return tick(at: now)
         }
+        return []
     }
 
     private mutating func launch(at now: Double) -> [Effect] {
@@ -254,12 +250,9 @@ package struct Supervisor: Sendable {
     }
 
     private mutating func reap(reason: String, isHost: Bool = false, at now: Double) -> [Effect] {
-        switch state {
-        case .launching, .running, .draining, .resizing:
-            state = .reaping(reason: reason, deadline: now + Self.reapSeconds, isHost: isHost)
-            return [.kill(launchNumber: launchNumber)]
-        case .idle, .reaping, .backingOff, .waitingForHosts, .ended: return []
-        }
+        guard isRunningOrLaunching else { return [] }
+        state = .reaping(reason: reason, deadline: now + Self.reapSeconds, isHost: isHost)
+        return [.kill(launchNumber: launchNumber)]
     }
 
     private mutating func tick(at now: Double) -> [Effect] {

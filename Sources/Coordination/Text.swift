@@ -8,3 +8,10 @@ func figure(_ value: Double) -> String {
     let fraction = hundredths % 100
     return (value < 0 && hundredths > 0 ? "-" : "") + "\(hundredths / 100).\(fraction < 10 ? "0" : "")\(fraction)"
 }
+
+extension String {
+    /// True if it is not empty, and has only ASCII letters, digits and these signs.
+    package func isPlainWord(allowing signs: String = "_.-") -> Bool {
+        !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) }
+    }
+}

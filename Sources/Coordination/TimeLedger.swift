@@ -70,9 +70,7 @@ package struct TimeLedger: Equatable, Sendable {
         case .processesEnded(let silentSeconds):
             if activity == .stop { begin(.wait, at: now) } else { detect(silentSeconds, then: .wait, at: now) }
         case .other: break
-        case .runEnded:
-            if let activity { seconds[activity, default: 0] += now - since }
-            (activity, since) = (nil, now)
+        case .runEnded: begin(nil, at: now)
         }
         lastMoment = now
     }
@@ -92,7 +90,7 @@ package struct TimeLedger: Equatable, Sendable {
         return seconds
     }
 
-    private mutating func begin(_ next: Activity, at now: Double) {
+    private mutating func begin(_ next: Activity?, at now: Double) {
         if let activity { seconds[activity, default: 0] += now - since }
         (activity, since) = (next, now)
     }

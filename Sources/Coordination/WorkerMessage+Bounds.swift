@@ -28,15 +28,7 @@ extension WorkerMessage {
 
     /// A stage's name becomes part of a path.
     fileprivate static func isStageName(_ name: String) -> Bool {
-        !name.isEmpty && name.utf8.count <= 64
-            && name.utf8.allSatisfy {
-                switch $0 {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-                    true
-                default: false
-                }
-            }
+        name.utf8.count <= 64 && name.isPlainWord(allowing: "-_")
     }
 
     private static func problem(text: String) -> String? {

@@ -1,3 +1,6 @@
+import CDMDDigits
+import DMDFiles
+
 /// Handwritten digits of 8 x 8 pixels as gzip-compressed text: a row is 64 values in 0...16, then the digit.
 ///
 /// The embedded file has 1,797 of them: UCI "Optical Recognition of Handwritten Digits" (E. Alpaydin and C. Kaynak,
@@ -12,7 +15,9 @@ package enum DigitsRecords {
     package static func embedded() throws(DatasetError) -> LabelledImages { try embeddedDigits.get() }
 
     private static let embeddedDigits = Result { () throws(DatasetError) in
-        try decode(PackageResources.digits_csv_gz, source: "embedded digits")
+        var count = 0
+        let bytes = shim_digits(&count)
+        return try decode(Array(UnsafeBufferPointer(start: bytes, count: count)), source: "embedded digits")
     }
 
     /// True if the first row of a file is a digit.
@@ -52,7 +57,8 @@ package enum DigitsRecords {
         }
         guard !labels.isEmpty else { throw .empty(source: source) }
         return LabelledImages(
-            pixels: pixels, labels: labels, height: side, width: side, channels: 1, classCount: digits.count)
+            pixels: pixels, labels: labels, shape: ExampleShape(pictureSide: side, channels: 1),
+            classCount: digits.count)
     }
 
     private static func decodeRow(

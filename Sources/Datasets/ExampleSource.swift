@@ -1,9 +1,8 @@
+package import DMDFiles
+
 /// A data set whose examples are read on demand.
 package protocol ExampleSource: Sendable {
-    /// Rows, columns and values per pixel of every image.
-    var height: Int { get }
-    var width: Int { get }
-    var channels: Int { get }
+    var shape: ExampleShape { get }
     var classCount: Int { get }
     /// The class of each image, in `0..<classCount`. Known without reading the images.
     var labels: [Int] { get }
@@ -26,18 +25,21 @@ package protocol ExampleSource: Sendable {
 }
 
 extension ExampleSource {
+    package var classCount: Int { 1 }
+    package var labels: [Int] { [Int](repeating: 0, count: count) }
+    package var memoryByteCount: Int { 0 }
     package var captions: [String] { [String](repeating: "", count: count) }
     package var hasImages: Bool { true }
     package var standardisedDeviation: Float? { nil }
     package var survey: PictureSurvey? { nil }
 
-    /// The number of values in one image.
-    package var elementCount: Int { height * width * channels }
+    /// The number of values in one example.
+    package var elementCount: Int { shape.count }
 }
 
-/// A data set in memory: images of one size, each with a class.
+/// A data set in memory: examples of one shape, each with a class.
 package struct LabelledImages: ExampleSource, Equatable {
-    /// The values, in -1...1; shape `[count, height, width, channels]`.
+    /// The values of one example after the other. Those of pictures are in -1...1.
     package let pixels: [Float]
     /// The class of each image, in `0..<classCount`.
     package let labels: [Int]
@@ -47,17 +49,15 @@ package struct LabelledImages: ExampleSource, Equatable {
     package let captions: [String]
     /// The captions for a network that reads them encoded; nil for others.
     package let encodedCaptions: EncodedCaptions?
-    package let height: Int, width: Int, channels: Int
+    package let shape: ExampleShape
     package let classCount: Int
 
     /// Traps if the counts of values, labels, numbers and captions do not belong together.
     package init(
         pixels: [Float], labels: [Int], numbers: [[Float]]? = nil, captions: [String]? = nil,
-        encodedCaptions: EncodedCaptions? = nil, height: Int, width: Int, channels: Int, classCount: Int
+        encodedCaptions: EncodedCaptions? = nil, shape: ExampleShape, classCount: Int = 1
     ) {
-        precondition(
-            pixels.count == labels.count * height * width * channels,
-            "images: \(pixels.count) values for \(labels.count) images of \(height) x \(width) x \(channels)")
+        precondition(pixels.count == labels.count * shape.count, "images: \(pixels.count) values of \(shape.sizes)")
         precondition(labels.allSatisfy { (0..<classCount).contains($0) }, "images: a label outside 0..<\(classCount)")
         let numbers = numbers ?? labels.map { _ in [] }
         let captions = captions ?? labels.map { _ in "" }
@@ -68,21 +68,20 @@ package struct LabelledImages: ExampleSource, Equatable {
             encodedCaptions?.states.count ?? labels.count == labels.count,
             "images: \(encodedCaptions?.states.count ?? 0) encoded captions for \(labels.count) images")
         (self.pixels, self.labels, self.numbers, self.captions) = (pixels, labels, numbers, captions)
-        (self.encodedCaptions, self.height, self.width, self.channels) = (encodedCaptions, height, width, channels)
-        self.classCount = classCount
+        (self.encodedCaptions, self.shape, self.classCount) = (encodedCaptions, shape, classCount)
     }
 
     package var count: Int { labels.count }
     package var memoryByteCount: Int { 4 * pixels.count }
 
-    /// The values of one image; shape `[height, width, channels]`.
+    /// The values of one example.
     package func image(_ index: Int) -> ArraySlice<Float> { pixels[index * elementCount..<(index + 1) * elementCount] }
 
     package func examples(_ indices: [Int]) -> LabelledImages {
         LabelledImages(
             pixels: indices.flatMap(image), labels: indices.map { labels[$0] }, numbers: indices.map { numbers[$0] },
-            captions: indices.map { captions[$0] }, encodedCaptions: encodedCaptions?[indices], height: height,
-            width: width, channels: channels, classCount: classCount)
+            captions: indices.map { captions[$0] }, encodedCaptions: encodedCaptions?[indices], shape: shape,
+            classCount: classCount)
     }
 }
 

@@ -1,3 +1,5 @@
+package import DMDFiles
+
 /// Images and labels in a pair of IDX files, like those of MNIST. Grey images are `[N, rows, columns]`, others `[N,
 /// rows, columns, channels]`, and labels `[N]`.
 ///
@@ -39,8 +41,7 @@ package struct IDXImages: ExampleSource {
             channels: pictures.sizes.count == 4 ? pictures.sizes[3] : 1, resolution: resolution)
     }
 
-    package var height: Int { resolution }
-    package var width: Int { resolution }
+    package var shape: ExampleShape { ExampleShape(pictureSide: resolution, channels: channels) }
     package var channels: Int { pictures.sizes.count == 4 ? pictures.sizes[3] : 1 }
     package var count: Int { classes.count }
     package var labels: [Int] { classes.map(Int.init) }
@@ -52,8 +53,7 @@ package struct IDXImages: ExampleSource {
         pixels.reserveCapacity(indices.count * elementCount)
         for index in indices { pixels += rule.image(try pictures.values(index * stored..<(index + 1) * stored)) }
         return LabelledImages(
-            pixels: pixels, labels: indices.map { Int(classes[$0]) }, height: height, width: width,
-            channels: channels, classCount: classCount)
+            pixels: pixels, labels: indices.map { Int(classes[$0]) }, shape: shape, classCount: classCount)
     }
 }
 

@@ -1,4 +1,5 @@
 import CDMDLMDB
+package import DMDFiles
 import Glibc
 
 /// Pictures with classes in LMDB's format, as the tool of DMD2's authors writes them for ImageNet.
@@ -53,8 +54,7 @@ package struct LMDBImages: ExampleSource {
         rule = BoxAverage(height: sizes[2], width: sizes[3], channels: channels, resolution: resolution)
     }
 
-    package var height: Int { resolution }
-    package var width: Int { resolution }
+    package var shape: ExampleShape { ExampleShape(pictureSide: resolution, channels: channels) }
     package var count: Int { labels.count }
     package var memoryByteCount: Int { 8 * count }
 
@@ -75,9 +75,7 @@ package struct LMDBImages: ExampleSource {
             }
             return pixels
         }
-        return LabelledImages(
-            pixels: pixels, labels: indices.map { labels[$0] }, height: height, width: width, channels: channels,
-            classCount: classCount)
+        return LabelledImages(pixels: pixels, labels: indices.map { labels[$0] }, shape: shape, classCount: classCount)
     }
 }
 

@@ -225,11 +225,8 @@ struct ClassList {
         let labels: Labels?
 
         init(from decoder: any Decoder) throws {
-            let values = try decoder.container(keyedBy: CodingKeys.self)
-            guard values.contains(.labels) else {
-                throw DecodingError.keyNotFound(CodingKeys.labels, .init(codingPath: [], debugDescription: ""))
-            }
-            labels = try values.decodeIfPresent(Labels.self, forKey: .labels)
+            // The key must be there, even if its value is null.
+            labels = try decoder.container(keyedBy: CodingKeys.self).decode(Labels?.self, forKey: .labels)
         }
 
         private enum CodingKeys: CodingKey { case labels }

@@ -1,9 +1,9 @@
-import DMDFiles
+package import DMDFiles
 import Foundation
 
 /// Captions without pictures: a text file with one on each line. Empty lines do not count.
 package struct PromptList: ExampleSource {
-    package let height: Int, width: Int, channels: Int
+    package let shape: ExampleShape
     package let captions: [String]
 
     /// `side` and `channels` are the size of the images that the networks would learn.
@@ -11,7 +11,7 @@ package struct PromptList: ExampleSource {
     /// Throws: `unreadable` or `notText` if the file cannot be read, and `noPrompts` if it has no caption.
     package init(path: String, side: Int, channels: Int) throws(DatasetError) {
         captions = try Self.captions(path: path)
-        (height, width, self.channels) = (side, side, channels)
+        shape = ExampleShape(pictureSide: side, channels: channels)
     }
 
     /// The captions in the file at `path`: at least one.
@@ -23,15 +23,11 @@ package struct PromptList: ExampleSource {
     }
 
     package var hasImages: Bool { false }
-    package var classCount: Int { 1 }
     package var count: Int { captions.count }
-    package var labels: [Int] { [Int](repeating: 0, count: count) }
-    package var memoryByteCount: Int { 0 }
 
     package func examples(_ indices: [Int]) -> LabelledImages {
         LabelledImages(
             pixels: [Float](repeating: 0, count: indices.count * elementCount), labels: indices.map { _ in 0 },
-            captions: indices.map { captions[$0] }, height: height, width: width, channels: channels,
-            classCount: classCount)
+            captions: indices.map { captions[$0] }, shape: shape, classCount: classCount)
     }
 }

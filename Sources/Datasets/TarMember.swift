@@ -92,8 +92,7 @@ private struct TarHeader {
     static func text(_ field: ArraySlice<UInt8>) -> String {
         let bytes = field.prefix { $0 != 0 }
         // Names in old encodings must at least stay different.
-        return String(validating: bytes, as: UTF8.self)
-            ?? String(String.UnicodeScalarView(bytes.map { Unicode.Scalar($0) }))
+        return String(validating: bytes, as: UTF8.self) ?? String(latin1: bytes)
     }
 
     /// Octal digits, or a binary number if the first bit is set.

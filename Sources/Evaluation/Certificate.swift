@@ -23,11 +23,6 @@ package struct Certificate: Codable, Sendable, Equatable {
         package let shift: Double
         /// The standard deviation, divided by that of the data.
         package let spread: Double
-
-        private enum CodingKeys: String, CodingKey {
-            case name, separation, shift, spread
-            case noiseFloor = "noise_floor"
-        }
     }
 
     /// The examples with one condition, such as one energy.
@@ -65,11 +60,6 @@ package struct Certificate: Codable, Sendable, Equatable {
         conclusive = !passes || separability.highest <= Self.mostConclusiveAUC
     }
 
-    private enum CodingKeys: String, CodingKey {
-        case separability, observables, groups, differences, passes, conclusive
-        case noiseFloor = "noise_floor"
-    }
-
     /// The same with differences that other tests have found.
     package func adding(_ further: [String]) -> Certificate {
         Certificate(
@@ -81,7 +71,7 @@ package struct Certificate: Codable, Sendable, Equatable {
     package mutating func follow(_ verdict: Verdict) {
         differences += verdict.differences.filter { !differences.contains($0) }
         passes = verdict.passes
-        conclusive = !passes || max(verdict.highest, verdict.detectableAUC) <= Self.mostConclusiveAUC
+        conclusive = !passes || max(verdict.highest, verdict.detectableAuc) <= Self.mostConclusiveAUC
     }
 }
 
@@ -108,19 +98,16 @@ package struct ObservedExamples: Sendable {
     /// The Fréchet distance of these rows to those of the data. Each number is divided by its standard deviation in the
     /// data. Numbers that do not vary there, apart from rounding, do not count.
     package func frechetDistance(to data: ObservedExamples) throws(EvaluationError) -> Double {
-        var plain = FeatureStatistics(featureCount: data.rows[0].count)
-        plain.add(Array(data.rows.joined()))
+        let plain = FeatureStatistics(Array(data.rows.joined()), featureCount: data.rows[0].count)
         let factors = plain.mean.indices.map { index in
             let deviation = (plain.scatter[index * (plain.featureCount + 1)] / Double(plain.count)).squareRoot()
             return deviation > 1e-6 * abs(plain.mean[index]) ? 1 / deviation : 0
         }
         func statistics(_ examples: ObservedExamples) -> FeatureStatistics {
-            var statistics = FeatureStatistics(featureCount: plain.featureCount)
-            statistics.add(
+            FeatureStatistics(
                 examples.rows.flatMap { row in
                     row.indices.map { Float((Double(row[$0]) - plain.mean[$0]) * factors[$0]) }
-                })
-            return statistics
+                }, featureCount: plain.featureCount)
         }
         return try FrechetDistance.between(statistics(data), statistics(self))
     }

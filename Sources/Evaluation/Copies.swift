@@ -15,8 +15,7 @@ package struct Copies: Codable, Sendable, Equatable {
     package let areFound: Bool
 
     private enum CodingKeys: String, CodingKey {
-        case share, compared
-        case noiseFloor = "noise_floor"
+        case share, compared, noiseFloor
         case areFound = "found"
     }
 

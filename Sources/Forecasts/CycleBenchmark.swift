@@ -3,6 +3,7 @@ package import DMDCommunication
 import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion
+import DMDFiles
 package import DMDKernels
 import DMDModels
 import DMDRuns
@@ -101,9 +102,7 @@ package struct CycleBenchmark {
         func runCycles() throws {
             for _ in 0..<cycles {
                 try communicator.barrier()
-                let start = monotonicSeconds()
-                try runCycle()
-                seconds.append(monotonicSeconds() - start)
+                seconds.append(try elapsedSeconds(runCycle))
             }
         }
         // Only the profile of rank 0 is shown. Ranks that are threads of one process cannot record at the same time.
@@ -171,7 +170,7 @@ package struct CycleBenchmark {
                     states: texts.map { $0.states.tokens + $0.states.pooled },
                     nothing: text.nothing.tokens + text.nothing.pooled, pooledCount: text.nothing.pooled.count,
                     sizes: text.sizes)
-            }, height: network.resolution, width: network.resolution, channels: network.imageChannels,
+            }, shape: ExampleShape(pictureSide: network.resolution, channels: network.imageChannels),
             classCount: network.classes)
         return TrainingImages(images, seed: configuration.run.seed)
     }

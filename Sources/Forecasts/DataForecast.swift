@@ -37,9 +37,7 @@ package struct DataForecast: Sendable {
         shown = try kind.sampleSheet(of: examples)?.rows.count ?? 0
         if !configuration.data.autoencoder.isEmpty, shown > 0 {
             let latents = Tensor(repeating: 0, Denoiser(configuration.network).shape(1))
-            let start = monotonicSeconds()
-            _ = try kind.pictures(of: latents)
-            decodingSeconds = Double(shown) * (monotonicSeconds() - start)
+            decodingSeconds = try Double(shown) * elapsedSeconds { _ = try kind.pictures(of: latents) }
         }
         if kind.isPrepared {
             preparationSeconds = try (preparation ?? kind.preparation(of: examples)).parts.reduce(0) {
@@ -58,9 +56,7 @@ package struct DataForecast: Sendable {
         _ = try part.make(0..<1) { _ in }
         var count = 1
         while true {
-            let start = monotonicSeconds()
-            _ = try part.make(0..<count) { _ in }
-            let seconds = monotonicSeconds() - start
+            let seconds = try elapsedSeconds { _ = try part.make(0..<count) { _ in } }
             if seconds > 0.1 || count == part.files.count { return seconds * Double(part.files.count) / Double(count) }
             count = min(4 * count, part.files.count)
         }

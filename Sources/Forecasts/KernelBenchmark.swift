@@ -192,33 +192,21 @@ package struct KernelBenchmark {
     }
 
     private func timeOfOptimizer() -> Timed {
-        let parameters = NetworkArrays(configuration)
+        // More weights than this do not change the speed, but those of Stable Diffusion would fill the memory.
+        let count = min(Denoiser(configuration.network).layout.elementCount, 1 << 26)
+        let (weights, gradient) = (Tensor(repeating: 0.5, Shape(count)), Tensor(repeating: 0.1, Shape(count)))
+        let (first, second) = (Tensor(repeating: 0, Shape(count)), Tensor(repeating: 0, Shape(count)))
         let step = OptimizerStep.AdamW(
             learningRate: 1e-6, beta1: 0.9, beta2: 0.999, epsilon: 1e-8, weightDecay: 0.01, gradientScale: 1, update: 1)
         let seconds = medianSeconds {
             OptimizerStep.adamW(
-                parameters.weights.pointer, gradient: parameters.gradient.pointer,
-                firstMoment: parameters.first.pointer, secondMoment: parameters.second.pointer, average: nil,
-                averageKeep: 0, count: parameters.count, step)
+                weights.pointer, gradient: gradient.pointer, firstMoment: first.pointer, secondMoment: second.pointer,
+                average: nil, averageKeep: 0, count: count, step)
         }
         // Weights and both moments are read and written, the gradient is read.
         return Timed(
-            kernel: KernelRates.optimizer, shape: "\(parameters.count) weights", place: KernelPlace(), type: .float32,
-            operations: 0, byteCount: 7 * 4 * parameters.count, seconds: seconds)
-    }
-
-    /// The optimiser's arrays for one network.
-    private struct NetworkArrays {
-        let count: Int
-        let weights: Tensor, gradient: Tensor, first: Tensor, second: Tensor
-
-        init(_ configuration: RunConfiguration) {
-            // More weights than this do not change the speed, but those of Stable Diffusion would fill the memory.
-            count = min(Denoiser(configuration.network).layout.elementCount, 1 << 26)
-            let shape = Shape(count)
-            (weights, gradient) = (Tensor(repeating: 0.5, shape), Tensor(repeating: 0.1, shape))
-            (first, second) = (Tensor(repeating: 0, shape), Tensor(repeating: 0, shape))
-        }
+            kernel: KernelRates.optimizer, shape: "\(count) weights", place: KernelPlace(), type: .float32,
+            operations: 0, byteCount: 7 * 4 * count, seconds: seconds)
     }
 
     private func values(_ count: Int) -> Tensor {
@@ -254,9 +242,7 @@ package struct KernelBenchmark {
         var seconds: [Double] = []
         let end = monotonicSeconds() + secondsPerKernel
         while seconds.count < callsPerKernel || monotonicSeconds() < end {
-            let start = monotonicSeconds()
-            try body()
-            seconds.append(monotonicSeconds() - start)
+            seconds.append(try elapsedSeconds(body))
         }
         return median(seconds)
     }
@@ -287,13 +273,4 @@ extension KernelCall {
         }
         return 2 * Double(shape.samples * shape.inputChannels * shape.outputChannels * covered)
     }
-}
-
-/// The middle value, or the mean of the two in the middle.
-///
-/// Traps: if there are no values.
-package func median(_ values: [Double]) -> Double {
-    precondition(!values.isEmpty, "median of no values")
-    let sorted = values.sorted()
-    return (sorted[(sorted.count - 1) / 2] + sorted[sorted.count / 2]) / 2
 }

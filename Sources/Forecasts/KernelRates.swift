@@ -1,4 +1,6 @@
+import DMDCoordination
 import DMDKernels
+import DMDRuns
 import Glibc
 
 /// Predicts how long calls of kernels take, from the speeds that ``KernelBenchmark`` measured. Each call has the speed
@@ -10,15 +12,16 @@ struct KernelRates {
     /// The name of the optimiser's update. No pass of a network calls it.
     static let optimizer = Kernel.adamW.rawValue
 
-    /// Throws `LaunchForecastError` if a kernel is missing that the work needs.
-    init(_ measured: KernelBenchmark.Measurement, for work: StepWork) throws(LaunchForecastError) {
+    /// Throws `CommandFailure` if a kernel is missing that the work needs.
+    init(_ measured: KernelBenchmark.Measurement, for work: StepWork) throws(CommandFailure) {
         rows = measured.kernels.filter { $0.rate > 0 }
         memoryBytesPerSecond = (measured.peak.memory_gigabytes_per_second ?? 0) * 1e9
         let calls = work.passes.values.flatMap(\.keys)
         let known = Set(rows.map(\.name))
         let missing = Set(calls.map(\.kernelName) + [Self.optimizer]).subtracting(known)
         guard missing.isEmpty, memoryBytesPerSecond > 0 else {
-            throw .incompleteRates(missing: missing.isEmpty ? ["the memory's peak"] : missing.sorted())
+            let names = missing.isEmpty ? "the memory's peak" : missing.sorted().joined(separator: ", ")
+            throw CommandFailure(.badData, "the rates lack \(names): measure them with dmd2 bench kernels --json")
         }
     }
 

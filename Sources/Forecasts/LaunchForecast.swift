@@ -2,7 +2,7 @@ import DMDApplications
 package import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
-import DMDRuns
+package import DMDRuns
 package import DMDTraining
 
 /// The memory and the speed of a configuration's launches, for several numbers of ranks.
@@ -69,11 +69,11 @@ package struct LaunchForecast: Encodable, Sendable {
     /// `measured` has the speeds of the kernels at this configuration's shapes, with the images of a microbatch and the
     /// threads of a rank. The speed of the memory in `connection` bounds the sum of those of a machine's ranks.
     /// `nodeCores` are the cores of a machine. `nodeBytes` is its memory, or nil if that is unknown.
-    /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
+    /// Throws: `CommandFailure` if a kernel is missing among the measured ones.
     package init(
         _ configuration: RunConfiguration, ranks: [Int], measured: KernelBenchmark.Measurement,
         connection: Interconnect, nodeCores: Int, nodeBytes: Int?, data: DataForecast
-    ) throws(LaunchForecastError) {
+    ) throws(CommandFailure) {
         let (settings, work) = (configuration.distil, StepWork(configuration))
         let times = try RunTimes(configuration, work, measured, connection, nodeCores: nodeCores, ranks: ranks)
         func cycle(_ ranks: Int) -> RunTimes.Step {

@@ -1,5 +1,4 @@
 import DMDKernels
-import DMDRuns
 import DMDTensors
 import Foundation
 
@@ -54,10 +53,10 @@ package struct MachinePeak: Codable, Sendable {
         let z = Tensor(repeating: 0, Shape(count))
         var best = 0.0
         for _ in 0..<4 {
-            let start = monotonicSeconds()
-            Elementwise.blendSamples(
-                x.pointer, [1], y.pointer, [0.5], into: z.pointer, samples: 1, count: count)
-            best = max(best, Double(3 * 4 * count) / (monotonicSeconds() - start))
+            let seconds = elapsedSeconds {
+                Elementwise.blendSamples(x.pointer, [1], y.pointer, [0.5], into: z.pointer, samples: 1, count: count)
+            }
+            best = max(best, Double(3 * 4 * count) / seconds)
         }
         return best
     }

@@ -106,7 +106,7 @@ package struct MemoryForecast: Sendable {
 }
 
 /// A launch that would not fit into the machine.
-package struct MemoryShortage: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package struct MemoryShortage: ErrorWithExitStatus, Equatable {
     /// The ranks of one machine, and what each needs, bytes.
     package let ranks: Int, rankBytes: Int
     /// The memory of the machine, in bytes.

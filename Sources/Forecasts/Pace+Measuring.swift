@@ -113,9 +113,7 @@ private struct Stopwatch {
         var (total, rounds) = (0.0, 0.0)
         repeat {
             var times = [Float](repeating: 0, count: ranks.size)
-            let start = monotonicSeconds()
-            try body()
-            times[ranks.rank] = Float(monotonicSeconds() - start)
+            times[ranks.rank] = Float(try elapsedSeconds(body))
             try times.withUnsafeMutableBufferPointer { try ranks.allReduceSum($0) }
             (total, rounds) = (total + Double(times.max() ?? 0), rounds + 1)
         } while total < longer * seconds

@@ -39,11 +39,11 @@ struct RunTimes {
 
     /// Each rank of a machine reads memory as fast as the measured one, until together they reach the speed in `connection`.
     ///
-    /// Throws: `LaunchForecastError` if a kernel is missing among the measured ones.
+    /// Throws: `CommandFailure` if a kernel is missing among the measured ones.
     init(
         _ configuration: RunConfiguration, _ work: StepWork, _ measured: KernelBenchmark.Measurement,
         _ connection: Interconnect, nodeCores: Int, ranks: [Int] = []
-    ) throws(LaunchForecastError) {
+    ) throws(CommandFailure) {
         let rates = try KernelRates(measured, for: work)
         var connection = connection
         let together = rates.memoryBytesPerSecond * Double(min(connection.ranksPerNode, nodeCores / measured.threads))
@@ -145,12 +145,6 @@ struct RunTimes {
         return Double(most.reduce(0, +)) / Double(calls)
     }
 
-    private func reduction(of network: StageNeeds.Network, _ microbatches: Int, _ ranks: Int) -> ReductionForecast {
-        ReductionForecast(
-            configuration.launch.reduction, of: network.layout, rounding: network.rounding, microbatches: microbatches,
-            ranks: ranks, connection)
-    }
-
     /// So many steps of each kind.
     private func steps(of stage: RunStage, _ counts: [StepKind: Double], microbatches: Int, ranks: Int) -> Step {
         var sum = Step()
@@ -169,10 +163,13 @@ struct RunTimes {
         let gathering = 4 * network.layout.elementCount * Int(own + 3 * (own - 1))
         let updated = updatedByteCount(of: network, ranks: ranks)
         let crowding = crowding(ranks)
+        let reduction = ReductionForecast(
+            configuration.launch.reduction, of: network.layout, rounding: network.rounding, microbatches: microbatches,
+            ranks: ranks, connection)
         return Step(
             passes: crowding * (own * seconds[pass, default: 0] + packing),
             updates: crowding * rates.updateSeconds(byteCount: updated + gathering),
-            reductions: reduction(of: network, microbatches, ranks).seconds)
+            reductions: reduction.seconds)
     }
 
     /// The threads of a machine for each of its cores, but at least 1.

@@ -3,7 +3,7 @@ package import DMDCommunication
 import DMDCoordination
 import DMDDiffusion
 import DMDKernels
-import DMDRuns
+package import DMDRuns
 import DMDTensors
 package import DMDTraining
 
@@ -37,9 +37,9 @@ package struct ScaleBenchmark {
     package init(
         _ configuration: RunConfiguration, _ connection: Interconnect, measured: KernelBenchmark.Measurement?,
         cycles: Int
-    ) throws(LaunchForecastError) {
+    ) throws(CommandFailure) {
         let work = StepWork(configuration)
-        let rates = try measured.map { measured throws(LaunchForecastError) in try KernelRates(measured, for: work) }
+        let rates = try measured.map { measured throws(CommandFailure) in try KernelRates(measured, for: work) }
         self.init(configuration, connection, work, rates, cycles: cycles)
     }
 

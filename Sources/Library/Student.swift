@@ -175,12 +175,13 @@ public struct Student: Sendable {
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 
-    /// ``writeONNX(to:)`` with lines for the model's description. With a `mesh`, it is for Geant4's example Par04, and the only
-    /// condition must be the energy of the particle, in MeV. If it `isNamed`, it has the data's names and axes.
-    package func writeONNX(to path: String, about: [String], isNamed: Bool = false, for mesh: Par04Mesh? = nil)
+    /// ``writeONNX(to:)`` with lines for the model's description. If it `isNamed`, it has the data's names and axes.
+    package func writeONNX(
+        to path: String, about: [String], isNamed: Bool = false, for host: StudentGraph.SingleInput? = nil
+    )
         throws(DMDError)
     {
-        let (graph, transform) = try graph(for: mesh)
+        let (graph, transform) = try graph(for: host)
         // Pictures, and the arrays of some stored students, have no names.
         let fields =
             self.transform?.fields
@@ -192,7 +193,7 @@ public struct Student: Sendable {
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 
-    private func graph(isFloat64: Bool = false, for mesh: Par04Mesh? = nil) throws(DMDError) -> (
+    private func graph(isFloat64: Bool = false, for host: StudentGraph.SingleInput? = nil) throws(DMDError) -> (
         StudentGraph, ArrayTransform
     ) {
         let shape = network.configuration
@@ -200,7 +201,7 @@ public struct Student: Sendable {
         let transform = transform ?? (drawsPixels ? ArrayTransform(picturesOf: shape) : nil)
         let graph = try Threads.compute {
             transform.flatMap {
-                StudentGraph(shape, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: mesh)
+                StudentGraph(shape, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: host)
             }
         }
         guard let graph, let transform else {

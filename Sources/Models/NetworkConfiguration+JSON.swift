@@ -14,16 +14,7 @@ extension NetworkConfiguration {
     }
 
     /// The whole configuration, as files and run folders store it.
-    package var json: String { sortedJSON(self) }
-}
-
-package func sortedJSON(_ value: some Encodable) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = .sortedKeys
-    guard let data = try? encoder.encode(value) else {
-        preconditionFailure("sortedJSON: \(value) has a number that is not finite")
-    }
-    return String(decoding: data, as: UTF8.self)
+    package var json: String { JSONEncoder.sorted().text(of: self) }
 }
 
 extension SafetensorsFile {

@@ -1,4 +1,5 @@
 package import DMDDiffusion
+package import DMDFiles
 
 /// The shape of a denoiser network; teacher, critic and student of one run share it.
 ///
@@ -168,4 +169,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     // The coarsest level.
     package var bottleneckResolution: Int { resolutions.last ?? resolution }
     package var bottleneckChannels: Int { levelChannels.last ?? channels }
+}
+
+extension NetworkConfiguration {
+    /// The examples as the network sees them. An `mlp` sees an array as one axis.
+    package var exampleShape: ExampleShape {
+        if !arraySizes.isEmpty { return ExampleShape(arraySizes: arraySizes) }
+        return resolution == 1
+            ? ExampleShape(arraySizes: [imageChannels]) : ExampleShape(pictureSide: resolution, channels: imageChannels)
+    }
 }

@@ -1,4 +1,5 @@
 package import DMDDiffusion
+import DMDFiles
 import Synchronization
 
 // The list of all networks, and what needs one of them to be built.

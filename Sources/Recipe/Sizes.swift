@@ -1,5 +1,6 @@
 import DMDApplications
 import DMDDiffusion
+package import DMDFiles
 package import DMDForecasts
 import DMDKernels
 package import DMDModels

@@ -1,5 +1,6 @@
 package import DMDDatasets
 import DMDDiffusion
+import DMDFiles
 package import DMDModels
 import DMDTensors
 package import DMDTraining

@@ -1,6 +1,7 @@
 import DMDCoordination
 import DMDDatasets
-package import DMDModels
+package import DMDFiles
+import DMDModels
 import DMDRuns
 package import DMDTraining
 

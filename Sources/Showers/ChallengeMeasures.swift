@@ -15,9 +15,7 @@ package enum ChallengeMeasures {
     package static func frechetPhysicsDistance(data: [[Float]], _ other: [[Float]]) throws(EvaluationError) -> Double {
         let scales = scales(data)
         func statistics(_ rows: [[Float]]) -> FeatureStatistics {
-            var statistics = FeatureStatistics(featureCount: scales.count)
-            statistics.add(rows.flatMap { zip($0, scales).map(/) })
-            return statistics
+            FeatureStatistics(rows.flatMap { zip($0, scales).map(/) }, featureCount: scales.count)
         }
         return try FrechetDistance.between(statistics(data), statistics(other))
     }

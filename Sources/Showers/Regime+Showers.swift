@@ -1,6 +1,7 @@
 import DMDArrays
 import DMDDatasets
 import DMDDiffusion
+import DMDFiles
 import DMDModels
 package import DMDRules
 import DMDTraining

@@ -1,7 +1,8 @@
 package import DMDArrays
 package import DMDDatasets
 import DMDEvaluation
-package import DMDModels
+package import DMDFiles
+import DMDModels
 import DMDRuns
 package import DMDTraining
 

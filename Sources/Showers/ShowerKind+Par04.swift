@@ -3,7 +3,7 @@ import DMDCoordination
 import DMDDatasets
 import DMDFiles
 import DMDRuns
-package import DMDTransforms
+import DMDTransforms
 
 extension ShowerKind {
     /// The cells of the data, if Geant4's example Par04 can have the same ones: equal layers of equal cells. Nil if not, or

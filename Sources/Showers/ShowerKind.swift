@@ -43,7 +43,7 @@ package struct ShowerKind: ArrayKind {
         },
     ]
 
-    package var noun: ExampleNoun { configuration.data.calorimeter.isEmpty ? plain.noun : .shower }
+    package var noun: ExampleNoun { configuration.data.calorimeter.isEmpty ? plain.noun : ExampleNoun("shower") }
 
     // MARK: - Reading
 
@@ -102,7 +102,7 @@ package struct ShowerKind: ArrayKind {
         try openCalorimeter().map { calorimeter in
             ArrayTransform.Detector(
                 parts: calorimeter.layers.map(\.cellCount), rings: calorimeter.layers.map { $0.radii.count - 1 },
-                grid: calorimeter.grid, isReversed: arrays.isOfPar04, drawsLayers: hasRings)
+                grid: calorimeter.grid, isReversed: arrays.hasReversedAxes, drawsLayers: hasRings)
         }
     }
 

@@ -29,7 +29,7 @@ package struct NetworkDescription: Equatable {
     /// The description as free text of a safetensors file.
     package var metadata: [String: String] {
         var metadata = [SafetensorsFile.networkKey: network.json]
-        metadata[Self.sigmasKey] = studentSigmas.map(sortedJSON)
+        metadata[Self.sigmasKey] = studentSigmas.map(JSONEncoder.sorted().text)
         metadata[Self.autoencoderKey] = autoencoder
         metadata[Self.transformKey] = transform?.json
         return metadata

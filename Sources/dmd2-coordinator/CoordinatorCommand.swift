@@ -1,6 +1,7 @@
 import ArgumentParser
 import DMDCoordination
 import DMDFiles
+import DMDPages
 import DMDRuns
 import Foundation
 
@@ -18,9 +19,13 @@ struct CoordinatorCommand: ParsableCommand {
             var command = try parseAsRoot()
             try command.run()
         } catch {
-            CommandLineProgram(name: "dmd2-coordinator", root: Self.self).end(with: error)
+            end(with: error)
         }
         endProcess(ExitStatus.done.rawValue)
+    }
+
+    static func end(with error: any Error) -> Never {
+        CommandLineProgram(name: "dmd2-coordinator", root: Self.self).end(with: error)
     }
 }
 

@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDFiles
+import DMDPages
 import DMDRuns
 import Foundation
 import Logging
@@ -130,28 +131,24 @@ struct CoordinatorProgram: ~Copyable {
             ClientMessage.self, orUntil: inbox.wakeup, timeoutMilliseconds: timeoutMilliseconds)
         {
             timeoutMilliseconds = 0
-            coordinator.counters.note(arrival(of: delivery))
             switch delivery.message {
-            case .success(let message) where !message.isAllowed(to: delivery.role): try refuse(message, from: delivery)
-            case .success(.control(let request)): try handle(.control(request), from: delivery.peer)
+            case .success(let message) where !message.isAllowed(to: delivery.role):
+                coordinator.counters.note(.forbidden)
+                try refuse(message, from: delivery)
+            case .success(.control(let request)):
+                coordinator.counters.note(.command)
+                try handle(.control(request), from: delivery.peer)
             case .success(.worker(let envelope)):
+                coordinator.counters.note(.worker)
                 if envelope.rank == 0, envelope.launchNumber == coordinator.state.launchNumber {
                     rankZero = delivery.peer
                 }
                 try handle(.worker(envelope), from: delivery.peer)
             case .failure(let error):
+                coordinator.counters.note(.unreadable)
                 warn("\(error)")
                 try socket.send(ServerMessage.unreadable(reason: error.description), to: delivery.peer)
             }
-        }
-    }
-
-    private func arrival(of delivery: RouterSocket.Delivery<ClientMessage>) -> RunCounters.Arrival {
-        switch delivery.message {
-        case .failure: .unreadable
-        case .success(let message) where !message.isAllowed(to: delivery.role): .forbidden
-        case .success(.worker): .worker
-        case .success(.control): .command
         }
     }
 
@@ -196,7 +193,15 @@ struct CoordinatorProgram: ~Copyable {
         case .reply(let message): if let peer { try send(message, to: peer) }
         case .answer(let reply): if let peer { try answer(reply, to: peer) }
         case .tellRankZero(let message): if let rankZero { try send(message, to: rankZero) }
-        case .supervise(let effect): perform(effect)
+        case .supervise(.launch(let launchNumber)):
+            rankZero = nil
+            processes.launch(
+                launchNumber: launchNumber, on: coordinator.state.placement, isRestart: coordinator.state.hasTrained)
+            announceAddress()
+        case .supervise(.kill(let launchNumber)): processes.kill(launchNumber: launchNumber)
+        case .supervise(.end(let status, let message)):
+            logger.info("ended with status \(status.rawValue): \(message)")
+            outcome = (status, message)
         }
     }
 
@@ -224,20 +229,6 @@ struct CoordinatorProgram: ~Copyable {
 
     private func send(_ message: CoordinatorMessage, to peer: RouterSocket.Peer) throws {
         try socket.send(ServerMessage.worker(launchNumber: coordinator.state.launchNumber, message: message), to: peer)
-    }
-
-    private mutating func perform(_ effect: Supervisor.Effect) {
-        switch effect {
-        case .launch(let launchNumber):
-            rankZero = nil
-            processes.launch(
-                launchNumber: launchNumber, on: coordinator.state.placement, isRestart: coordinator.state.hasTrained)
-            announceAddress()
-        case .kill(let launchNumber): processes.kill(launchNumber: launchNumber)
-        case .end(let status, let message):
-            logger.info("ended with status \(status.rawValue): \(message)")
-            outcome = (status, message)
-        }
     }
 
     /// Writes `coordinator.json`: at the start, when a launch is ordered, and again when it has a process group.

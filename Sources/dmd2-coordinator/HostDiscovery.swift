@@ -10,20 +10,19 @@ import Synchronization
 struct HostDiscovery: Sendable {
     private let hostFile: String
     private let script: DiscoveryScript?
-    private let environment: [String: String]
+    private let environment = ProcessInfo.processInfo.environment
 
     /// How often the hosts are looked up, seconds.
     private static let pollSeconds = 1.0
 
     /// Nil if the run has this machine only.
-    init?(_ settings: LaunchConfiguration, environment: [String: String] = ProcessInfo.processInfo.environment) {
+    init?(_ settings: LaunchConfiguration) {
         hostFile = settings.hostFile
         script = settings.discoveryScript.isEmpty ? nil : DiscoveryScript(settings.discoveryScript)
-        self.environment = environment
         guard settings.findsHosts(in: environment) else { return nil }
     }
 
-    /// The hosts there are now. Throws a `HostFileError` or a `CommandFailure` that says which list cannot be read.
+    /// The hosts there are now. Throws a `CommandFailure` that says which list cannot be read.
     func find() throws -> [HostSlots] {
         var hosts: [HostSlots] = []
         if !hostFile.isEmpty { hosts += try HostFile(hostFile).hosts() }

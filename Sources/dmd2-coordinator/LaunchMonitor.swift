@@ -116,19 +116,11 @@ struct MonitorCommand: ParsableCommand {
         TerminationSignals.ignore()
         let monitor = LaunchMonitor(
             order: content, logFolder: URL(fileURLWithPath: order).deletingLastPathComponent().path)
-        let outcome = Outcome()
         let isOver = DispatchSemaphore(value: 0)
         Task.detached {
-            do { try await monitor.run() } catch { outcome.set(error) }
+            do { try await monitor.run() } catch { CoordinatorCommand.end(with: error) }
             isOver.signal()
         }
         isOver.wait()
-        if let error = outcome.error { throw error }
-    }
-
-    /// The error of the task, if it failed.
-    private final class Outcome: @unchecked Sendable {  // written before the semaphore is signalled, read after
-        private(set) var error: (any Error)?
-        func set(_ error: any Error) { self.error = error }
     }
 }

@@ -15,7 +15,7 @@ struct LaunchPlan: Sendable {
     private let workerArguments: [String]
     private let settings: LaunchConfiguration
 
-    /// Finds mpirun and the worker beside this program. Throws an `MPIProgramError` or `MissingProgram`.
+    /// Finds mpirun and the worker beside this program. Throws an `MPIProgramError` or `CommandFailure`.
     init(configuration: RunSettings, _ check: RunCheck, workerArguments: [String]) throws {
         (settings, sizes) = (configuration.launch, check.sizes)
         self.workerArguments = workerArguments

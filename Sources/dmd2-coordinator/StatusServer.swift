@@ -1,25 +1,21 @@
 import DMDCoordination
+import DMDPages
 import DMDRuns
 import Foundation
-import Synchronization
 
 /// Serves the run's pages over HTTP. The coordinator's loop gives it observations, and never waits for a reader.
 final class StatusServer: Sendable {
     /// The address that was taken, such as `http://127.0.0.1:9464`.
     let address: String
-    private let newest: Newest
-
     /// The newest observation, left by one thread and read by another.
-    private final class Newest: Sendable {
-        let observation = Mutex<RunObservation?>(nil)
-    }
+    private let newest: WaitableLock<RunObservation?>
 
     /// Listens at an endpoint from here on, until the program ends. Throws a `CommandFailure` if it cannot.
     init(endpoint: HTTPEndpoint, pages: StatusPages) throws {
-        let newest = Newest()
+        let newest = WaitableLock<RunObservation?>(nil)
         do {
             let server = try HTTPServer(host: endpoint.host, port: endpoint.port) { request, exchange in
-                let observation = newest.observation.withLock { $0 }
+                let observation = newest.withLock { $0 }
                 exchange.answer(pages.answer(to: request, observation: observation, at: monotonicSeconds()))
             }
             address = "http://\(endpoint.host):\(server.port)"
@@ -33,5 +29,5 @@ final class StatusServer: Sendable {
     }
 
     /// Shows this from now on.
-    func show(_ observation: RunObservation) { newest.observation.withLock { $0 = observation } }
+    func show(_ observation: RunObservation) { newest.withLock { $0 = observation } }
 }

@@ -11,37 +11,32 @@ import SystemPackage
 struct CoordinatorProcess: Sendable {
     let folder: RunFolder
     let arguments: [String]
+    let progress: ProgressDisplay
 
     /// After this many deaths in a row, without a step between them, no new coordinator is started.
     private static let deathsToGiveUp = 5
-
-    private enum Outcome: Sendable {
-        case ended(TerminationStatus)
-        case cancelled
-    }
 
     /// Starts the coordinator, shows its progress and passes signals on until it ends.
     ///
     /// - Returns: its exit code.
     /// - Throws: a `CommandFailure` if it cannot be started, if a signal ends it once the run was asked to stop, or if
     ///   signals end it again and again.
-    func run(showing progress: ProgressDisplay) async throws -> Int32 {
+    func run() async throws -> Int32 {
         StandardStream.outliveReaders()
+        defer { StandardError.eraseLine() }
         let interrupts = Interrupts()
         var deaths = 0
         var steps = 0
         while true {
-            let status = try await run(deaths == 0 ? arguments : arguments + ["--go-on"], interrupts, showing: progress)
+            let status = try await run(deaths == 0 ? arguments : arguments + ["--go-on"], interrupts)
             switch status {
             case .exited(let code):
-                await progress.finish()
                 return code
             case .signaled(let signal):
                 let completed = completedSteps
                 deaths = completed > steps ? 1 : deaths + 1
                 steps = completed
                 if interrupts.haveArrived {
-                    await progress.finish()
                     // A coordinator that has just been started ends at the signal that was passed on to it.
                     if [SIGTERM, SIGINT, SIGHUP].contains(signal) {
                         throw CommandFailure(.stoppedResumable, "stopped before the run began to work")
@@ -52,7 +47,6 @@ struct CoordinatorProcess: Sendable {
                             + "last checkpoint")
                 }
                 guard deaths < Self.deathsToGiveUp else {
-                    await progress.finish()
                     throw CommandFailure(
                         .gaveUp,
                         "gave up, because the coordinator died \(deaths) times in a row without a new step; last signal: "
@@ -70,33 +64,29 @@ struct CoordinatorProcess: Sendable {
     private var completedSteps: Int { ((try? folder.journal().completedSteps()) ?? [:]).values.reduce(0, +) }
 
     /// One coordinator, from its start to its end.
-    private func run(
-        _ arguments: [String], _ interrupts: Interrupts, showing progress: ProgressDisplay
-    ) async throws -> TerminationStatus {
+    private func run(_ arguments: [String], _ interrupts: Interrupts) async throws -> TerminationStatus {
         let program = FilePath(try Installation.program("dmd2-coordinator"))
         let started = AsyncStream.makeStream(of: pid_t.self)
-        return try await withThrowingTaskGroup(of: Outcome.self) { group in
+        return try await withThrowingTaskGroup(of: TerminationStatus?.self) { group in
             group.addTask {
                 defer { started.continuation.finish() }
-                return .ended(
-                    try await launch(
-                        program, arguments, ignoring: interrupts.ignored, started: started.continuation))
+                return try await launch(program, arguments, ignoring: interrupts.ignored, started: started.continuation)
             }
             group.addTask {
                 await progress.follow()
-                return .cancelled
+                return nil
             }
             group.addTask {
                 for await process in started.stream {
                     await progress.started(process)
-                    async let isWatched: Void = watch(process, showing: progress)
+                    async let isWatched: Void = watch(process)
                     await interrupts.forward(to: process, progress)
                     await isWatched
                 }
-                return .cancelled
+                return nil
             }
             while let outcome = try await group.next() {
-                guard case .ended(let status) = outcome else { continue }
+                guard let status = outcome else { continue }
                 group.cancelAll()
                 return status
             }
@@ -106,7 +96,7 @@ struct CoordinatorProcess: Sendable {
 
     /// Wakes the coordinator if a signal has stopped it, which it cannot notice itself. Ends when the task is
     /// cancelled.
-    private func watch(_ process: pid_t, showing progress: ProgressDisplay) async {
+    private func watch(_ process: pid_t) async {
         guard let identity = ProcessIdentity(pid: process) else { return }
         var coordinator = WatchedProcess("the coordinator", identity)
         while !Task.isCancelled {

@@ -32,8 +32,6 @@ actor ProgressDisplay {
         }
     }
 
-    func finish() { StandardError.eraseLine() }
-
     func note(_ text: String) { StandardError.write(line: text, from: "dmd2") }
 
     /// Ends the workers of the current launch, which have their own process group.

@@ -1,16 +1,17 @@
 import DMDDatasets
+import DMDFiles
 import Foundation
 import Testing
 
 struct DigitsRecordsTests {
     /// The embedded file, as a file.
     static let original = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Sources/Datasets/Resources/digits.csv.gz").path
+        .deletingLastPathComponent().appending(path: "Sources/CLibraries/Digits/digits.csv.gz").path
 
     @Test("The embedded digits are 1,797 images of 8 x 8 in ten classes, in -1...1")
     func embedded() throws {
         let digits = try DigitsRecords.embedded()
-        #expect(digits.count == 1797 && digits.height == 8 && digits.width == 8 && digits.channels == 1)
+        #expect(digits.count == 1797 && digits.shape.sizes == [8, 8, 1])
         #expect(digits.classCount == 10 && Set(digits.labels) == Set(0..<10))
         #expect(digits.pixels.min() == -1 && digits.pixels.max() == 1)
         // The first row of the file: 0,0,5,13,9,1,0,0,... and the label 0.

@@ -1,4 +1,5 @@
 import DMDDatasets
+import DMDFiles
 import Foundation
 import Testing
 
@@ -26,8 +27,8 @@ struct IDXImagesTests {
         for (value, expected) in zip(records.pixels, [-0.2, 0, 0.5, -0.5] as [Float]) {
             #expect(abs(value - expected) < 1e-6)
         }
-        #expect(records.labels == [7] && records.classCount == 10 && records.channels == 1)
-        #expect(records.height == 2 && records.width == 2)
+        #expect(records.labels == [7] && records.classCount == 10)
+        #expect(records.shape.sizes == [2, 2, 1])
     }
 
     /// An image of 28x28 with one bright pixel.
@@ -64,7 +65,7 @@ struct IDXImagesTests {
     func colour() throws {
         let values: [UInt8] = [255, 0, 51] + [255, 0, 51] + [255, 0, 51] + [255, 0, 51]
         let records = try decode(idx([1, 2, 2, 3], values), idx([1], [0]), resolution: 1)
-        #expect(records.channels == 3)
+        #expect(records.shape.sizes[2] == 3)
         for (value, expected) in zip(records.pixels, [1, -1, -0.6] as [Float]) { #expect(abs(value - expected) < 1e-6) }
     }
 

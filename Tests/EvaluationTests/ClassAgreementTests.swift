@@ -1,13 +1,8 @@
 import DMDEvaluation
 import Testing
 
-@Test("Agreement is the diagonal's share of the confusion counts")
+@Test("Agreement is the share of images whose first largest logit is the requested one")
 func agreementShare() {
-    var agreement = ClassAgreement(classes: 3)
-    #expect(agreement.share == 0)
-    agreement.add(requested: [0, 1], logits: [2, 1, 0, 0, -1, 5])
-    agreement.add(requested: [2, 1], logits: [-3, -2, -1, 0, 7, 7])
-    #expect(agreement.confusion == [1, 0, 0, 0, 1, 1, 0, 0, 1])
-    #expect(agreement.images == 4)
-    #expect(agreement.share == 0.75)
+    #expect(classAgreement(requested: [], logits: []) == 0)
+    #expect(classAgreement(requested: [0, 1, 2, 1], logits: [2, 1, 0, 0, -1, 5, -3, -2, -1, 0, 7, 7]) == 0.75)
 }

@@ -7,12 +7,6 @@ private func cross(_ a: Float, _ b: Float, at centre: (Float, Float) = (0, 0)) -
     [(a, 0), (-a, 0), (0, b), (0, -b)].flatMap { [$0.0 + centre.0, $0.1 + centre.1] }
 }
 
-private func statistics(_ features: [Float], featureCount: Int) -> FeatureStatistics {
-    var statistics = FeatureStatistics(featureCount: featureCount)
-    statistics.add(features)
-    return statistics
-}
-
 /// Five correlated features that numpy can make too.
 private func waves(rows: Int, phase: Double) -> [Float] {
     (0..<rows * 5).map { index in
@@ -23,7 +17,7 @@ private func waves(rows: Int, phase: Double) -> [Float] {
 
 @Test("Equal sets are at distance zero")
 func equalSets() throws {
-    let set = statistics(waves(rows: 40, phase: 0.5), featureCount: 5)
+    let set = FeatureStatistics(waves(rows: 40, phase: 0.5), featureCount: 5)
     // Terms of size 5 cancel; double precision leaves a few of their last bits, and a square root halves the digits of
     // an eigenvalue near zero.
     #expect(try FrechetDistance.between(set, set) < 1e-12)
@@ -31,15 +25,15 @@ func equalSets() throws {
 
 @Test("A shift of the mean gives its squared length as distance, also far from the origin")
 func shiftedMean() throws {
-    let first = statistics(cross(1, 2, at: (1000, 0)), featureCount: 2)
-    let second = statistics(cross(1, 2, at: (1003, 4)), featureCount: 2)
+    let first = FeatureStatistics(cross(1, 2, at: (1000, 0)), featureCount: 2)
+    let second = FeatureStatistics(cross(1, 2, at: (1003, 4)), featureCount: 2)
     #expect(abs(try FrechetDistance.between(first, second) - 25) < 1e-9)
 }
 
 @Test("Diagonal covariances give the sum of squared differences of deviations")
 func diagonalCovariances() throws {
-    let first = statistics(cross(3, 5), featureCount: 2)
-    let second = statistics(cross(4, 1), featureCount: 2)
+    let first = FeatureStatistics(cross(3, 5), featureCount: 2)
+    let second = FeatureStatistics(cross(4, 1), featureCount: 2)
     #expect(first.covariance == [6, 0, 0, 50.0 / 3])
     // Deviations are √(2/3)·(3, 5) and √(2/3)·(4, 1).
     #expect(abs(try FrechetDistance.between(first, second) - 2.0 / 3 * (1 + 16)) < 1e-12)
@@ -55,33 +49,20 @@ func diagonalCovariances() throws {
 //   print(repr(m @ m + np.trace(c + d - 2 * scipy.linalg.sqrtm(c @ d).real)))
 @Test("Full covariances agree with scipy")
 func agreesWithScipy() throws {
-    let first = statistics(waves(rows: 40, phase: 0.5), featureCount: 5)
-    let second = statistics(waves(rows: 60, phase: 1.25), featureCount: 5)
+    let first = FeatureStatistics(waves(rows: 40, phase: 0.5), featureCount: 5)
+    let second = FeatureStatistics(waves(rows: 60, phase: 1.25), featureCount: 5)
     let expected = 0.4972539310740888
     // Both work in double precision, in other orders; a feature may also differ in its last float bit.
     #expect(abs(try FrechetDistance.between(first, second) - expected) < 1e-7)
     #expect(abs(try FrechetDistance.between(second, first) - expected) < 1e-7)
 }
 
-@Test("Batches give the statistics of the whole", arguments: [1, 7, 20, 40])
-func batchedStatistics(rowsPerBatch: Int) {
-    let all = waves(rows: 40, phase: 0.5)
-    let whole = statistics(all, featureCount: 5)
-    var batched = FeatureStatistics(featureCount: 5)
-    for start in stride(from: 0, to: 40, by: rowsPerBatch) {
-        batched.add(Array(all[start * 5..<min(40, start + rowsPerBatch) * 5]))
-    }
-    #expect(batched.count == 40)
-    #expect(zip(batched.mean, whole.mean).allSatisfy { abs($0 - $1) < 1e-14 })
-    #expect(zip(batched.scatter, whole.scatter).allSatisfy { abs($0 - $1) < 1e-12 })
-}
-
 @Test("Too few samples, and features that are not finite, give readable errors")
 func refusedSets() {
-    let small = statistics(cross(1, 1), featureCount: 4)
+    let small = FeatureStatistics(cross(1, 1), featureCount: 4)
     #expect(throws: EvaluationError.tooFewSamples(count: 2, needed: 5, features: 4)) {
         try FrechetDistance.between(small, small)
     }
-    let broken = statistics(cross(1, .nan), featureCount: 2)
+    let broken = FeatureStatistics(cross(1, .nan), featureCount: 2)
     #expect(throws: EvaluationError.featuresNotFinite) { try FrechetDistance.between(broken, broken) }
 }

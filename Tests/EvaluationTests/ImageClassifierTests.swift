@@ -84,8 +84,7 @@ func classifierLearns() {
         tape.backward([(logits, CrossEntropy(logits.value, labels: labels).gradient)])
         _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 2e-3, averageKeep: 0)
     }
-    var agreement = ClassAgreement(classes: 4)
     let unseen = stripes(labels, side: 8, step: 1000)
-    agreement.add(requested: labels, logits: classifier.describe(unseen, weights).logits)
-    #expect(agreement.share > 0.9, "chance is 0.25")
+    let agreement = classAgreement(requested: labels, logits: classifier.describe(unseen, weights).logits)
+    #expect(agreement > 0.9, "chance is 0.25")
 }

@@ -71,7 +71,7 @@ struct ExtensionTests {
 
         let layout = RunFolderLayout(folder.path)
         let json = try Data(contentsOf: URL(filePath: layout.evaluation))
-        let result = try JSONDecoder().decode(WaveResult.self, from: json)
+        let result = try JSONDecoder.ofEvaluations.decode(WaveResult.self, from: json)
         // A quarter of the energy of noise is at these frequencies.
         #expect(result.teacher > 0.5)
         #expect(result.teacher <= 1.0001)

@@ -38,19 +38,16 @@ struct PlainNetwork: Backbone {
         embeddingChannels = embedding
         mapNoise = LinearLayer(&layout, "map_noise", inputs: Self.noiseFeatures, outputs: embedding)
         mapCondition = ConditionMap(&layout, configuration, outputs: embedding, hasBias: false, labelScale: 1)
-        input = ConvolutionLayer(
-            &layout, "conv_in", inputs: configuration.imageChannels, outputs: channels, kernel: 3, padding: 1)
+        input = ConvolutionLayer(&layout, "conv_in", inputs: configuration.imageChannels, outputs: channels, kernel: 3)
         body = (0..<configuration.blocks).map { index in
             Block(
                 norm: NormalizationLayer(&layout, "body.\(index).norm", channels: channels),
-                convolution: ConvolutionLayer(
-                    &layout, "body.\(index)", inputs: channels, outputs: channels, kernel: 3, padding: 1),
+                convolution: ConvolutionLayer(&layout, "body.\(index)", inputs: channels, outputs: channels, kernel: 3),
                 shift: LinearLayer(&layout, "body.\(index).shift", inputs: embedding, outputs: channels))
         }
         norm = NormalizationLayer(&layout, "norm_out", channels: channels)
         output = ConvolutionLayer(
-            &layout, "conv_out", inputs: channels, outputs: configuration.imageChannels, kernel: 3, padding: 1,
-            startsAtZero: true)
+            &layout, "conv_out", inputs: channels, outputs: configuration.imageChannels, kernel: 3, startsAtZero: true)
         self.layout = layout
     }
 

@@ -1,6 +1,7 @@
 import DMDApplications
 import DMDDatasets
 import DMDDiffusion
+import DMDFiles
 import DMDModels
 import DMDRules
 import DMDRuns
@@ -46,8 +47,7 @@ struct WaveKind: KindWithRules {
         let count = 200
         let waves = (0..<count).flatMap { Self.wave(frequencies[$0 % frequencies.count], phase: 0.7 * Float($0)) }
         return LabelledImages(
-            pixels: waves, labels: [Int](repeating: 0, count: count), height: 1, width: 1, channels: Self.length,
-            classCount: 1)
+            pixels: waves, labels: [Int](repeating: 0, count: count), shape: ExampleShape(arraySizes: [Self.length]))
     }
 
     private func frequencies() throws -> [Int] {

@@ -149,7 +149,7 @@ extension ProgramTests {
         func data(entry: Entry) async throws {
             let sandbox = try Sandbox()
             let digits = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-                .deletingLastPathComponent().appending(path: "Sources/Datasets/Resources/digits.csv.gz")
+                .deletingLastPathComponent().appending(path: "Sources/CLibraries/Digits/digits.csv.gz")
             let half = try Data(contentsOf: digits).prefix(30_000)
             try half.write(to: URL(filePath: sandbox.path("half.csv.gz")))
 

@@ -135,8 +135,10 @@ struct ColumnNatureTests {
                     case .time: (1e-3, 0)
                     default: (1e-4, 1e-4)
                     }
-                let wrong = zip(back, table.rows).map { ($0[column], $1.values[column]) }.first { back, value in
-                    value == 0 ? back != 0 : abs(back - value) > absolute + relative * abs(value)
+                let pairs: [(Double, Double)] = zip(back, table.rows).map { ($0[column], $1.values[column]) }
+                let wrong = pairs.first { back, value in
+                    let tolerance: Double = value == 0 ? 0 : absolute + relative * abs(value)
+                    return !(abs(back - value) <= tolerance)
                 }
                 #expect(wrong == nil, "seed \(seed), \(kind), \(table.rows.count) rows")
             }

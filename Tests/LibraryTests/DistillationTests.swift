@@ -74,7 +74,8 @@ private func makeTeacher(isTrained: Bool = true) throws -> Teacher {
             losses.append(gradients.denoisingLoss)
             try distillation.update(by: gradients, studentLearningRate: 1e-4, criticLearningRate: 2e-3)
         }
-        #expect(losses.suffix(20).reduce(0, +) < 0.8 * losses.prefix(20).reduce(0, +))
+        let (first, last) = (losses.prefix(20).reduce(0, +), losses.suffix(20).reduce(0, +))
+        #expect(last < 0.8 * first)
         let student = distillation.student
         let drawn = try student.images(labels: [0, 1], seed: 1)
         #expect(drawn != start)

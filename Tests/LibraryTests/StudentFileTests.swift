@@ -2,6 +2,7 @@ import DMDDiffusion
 import DMDFiles
 import DMDLibrary
 import DMDModels
+import DMDShowers
 import DMDTensors
 import DMDTestSupport
 import DMDTransforms
@@ -212,7 +213,7 @@ import Testing
         let folder = try TemporaryFolder()
         let parts = try Self.student(kind, sigmas: [2.5, 0.5])
         try Student(parts.description, parts.weights).writeONNX(
-            to: folder.path + "/par04.onnx", about: [], for: Self.mesh)
+            to: folder.path + "/par04.onnx", about: [], for: Self.mesh.form)
         let examples = try Student(parts.description, parts.weights).examples(conditions: Self.conditions, seed: 7)
         let inputs = (Self.conditions + [[1e6]]).enumerated().map { number, conditions in
             let noise = (0..<2).flatMap { call in

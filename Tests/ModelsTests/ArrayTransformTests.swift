@@ -83,7 +83,8 @@ struct ArrayTransformTests {
         var values = transform.encoded(floats: Self.showers[1], conditions: [100], sigmaData: 0.5)
         for index in 3..<values.count { values[index] += 0.1 * Float(index % 3) }
         let cells = transform.decoded(floats: values, conditions: [100], sigmaData: 0.5)
-        #expect(abs(cells.reduce(0, +) - Self.showers[1].reduce(0, +)) < 1e-3)
+        let (sum, expected) = (cells.reduce(0, +), Self.showers[1].reduce(0, +))
+        #expect(abs(sum - expected) < 1e-3)
     }
 
     @Test("With sharesByEnergy, numbers are normal at all energies, and normal noise gives showers that are as sparse")

@@ -32,9 +32,7 @@ import Testing
     @Test("The distance of two sets equals that of SciPy's matrix root")
     func distance() throws {
         let sets = try [Shape(12, 32, 32, 3), Shape(12, 8, 8, 1)].map { shape in
-            var statistics = FeatureStatistics(featureCount: 8)
-            statistics.add(try Self.features(shape))
-            return statistics
+            FeatureStatistics(try Self.features(shape), featureCount: 8)
         }
         // The features differ by 1e-5.
         #expect(try abs(FrechetDistance.between(sets[0], sets[1]) / Double(Self.recorded("distance")[0]) - 1) < 1e-3)

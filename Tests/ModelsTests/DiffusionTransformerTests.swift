@@ -74,7 +74,12 @@ struct DiffusionTransformerTests {
         let x = (0..<27).map { Float(($0 * 7) % 11) / 5 - 1 }
         for axis in 1...2 {
             func rolled(_ x: [Float]) -> [Float] {
-                x[..<3] + (0..<24).map { x[3 + (axis == 1 ? ($0 + 6) % 24 : $0 / 6 * 6 + ($0 + 2) % 6)] }
+                let places = (0..<24).map { (cell: Int) -> Int in
+                    if axis == 1 { return (cell + 6) % 24 }
+                    let column = (cell + 2) % 6
+                    return cell / 6 * 6 + column
+                }
+                return x.prefix(3) + places.map { x[3 + $0] }
             }
             let pairs = zip(Self.output(network, weights, rolled(x)), rolled(Self.output(network, weights, x)))
             let difference = pairs.reduce(0) { max($0, abs($1.0 - $1.1)) }

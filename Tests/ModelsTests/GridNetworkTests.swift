@@ -1,4 +1,5 @@
 import DMDDiffusion
+import DMDFiles
 import DMDKernels
 import DMDTensors
 import Foundation

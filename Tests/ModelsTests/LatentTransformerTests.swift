@@ -96,7 +96,8 @@ import Testing
         }
         if isMasked {
             let mask = try fixture.numbers("text.mask")
-            #expect(states.map(\.pooled[0]) == prompts.indices.map { mask[($0 * 300)...].prefix(300).reduce(0, +) })
+            let lengths: [Float] = prompts.indices.map { mask.dropFirst($0 * 300).prefix(300).reduce(0, +) }
+            #expect(states.map(\.pooled[0]) == lengths)
             let tokenizer = try T5Tokenizer(folder: fixture.folder + "/tokenizer")
             let ids = prompts.flatMap { tokenizer.ids(PixArtTextEncoder.lowercased($0), length: 300, isPadded: true) }
             #expect(try ids == fixture.integers("text.tokens"))

@@ -1,6 +1,7 @@
 import DMDApplications
 import DMDArrays
 import DMDDiffusion
+import DMDFiles
 import DMDForecasts
 import DMDKernels
 import DMDModels

@@ -1,9 +1,9 @@
-import DMDArrays
 import DMDRuns
 import DMDTraining
 import Foundation
 import Testing
 
+@testable import DMDArrays
 @testable import DMDShowers
 
 struct ShowerResultTests {

@@ -35,7 +35,7 @@ struct MuonTests {
     @Test("No rank owns a part of a block", arguments: 1...7)
     func wholeBlocks(rankCount: Int) {
         var layout = ParameterLayout()
-        _ = ConvolutionLayer(&layout, "wide", inputs: 100, outputs: 300, kernel: 3, padding: 1)
+        _ = ConvolutionLayer(&layout, "wide", inputs: 100, outputs: 300, kernel: 3)
         _ = LinearLayer(&layout, "head.0", inputs: 64, outputs: 64)
         _ = LinearLayer(&layout, "narrow", inputs: 64, outputs: 4)
         let blocks = layout.entries.flatMap(Muon.blocks)

@@ -1,10 +1,11 @@
 import DMDFiles
 import DMDRuns
 import DMDTensors
-import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
+
+@testable import DMDTraining
 
 struct BatchFilesTests {
     private let temporary = TemporaryRun()

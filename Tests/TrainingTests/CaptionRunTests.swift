@@ -42,8 +42,8 @@ struct CaptionRunTests {
             let contents = try runs.map { try Data(contentsOf: URL(filePath: "\($0.folder)/\(name)")) }
             #expect(contents[1] == contents[0], "\(name)")
         }
-        let result = try JSONDecoder().decode(
+        let result = try JSONDecoder.ofEvaluations.decode(
             CaptionResult.self, from: Data(contentsOf: URL(filePath: runs[0].layout.evaluation)))
-        #expect(result.student.known.count == 70 && result.student.leftOut?.count == 2)
+        #expect(result.student.known.pictures == 70 && result.student.leftOut?.pictures == 2)
     }
 }

@@ -1,9 +1,11 @@
-import DMDApplications
 import DMDEvaluation
 import DMDRuns
 import DMDTraining
+import DMDTrainingTestSupport
 import Foundation
 import Testing
+
+@testable import DMDApplications
 
 private func result(teacherAgreement: Double = 0.5) -> ClassImageResult {
     ClassImageResult(
@@ -41,7 +43,7 @@ func evaluationJSON() throws {
 
         """
     #expect(result().json == expected)
-    #expect(try JSONDecoder().decode(ClassImageResult.self, from: Data(expected.utf8)) == result())
+    #expect(try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: Data(expected.utf8)) == result())
 }
 
 @Test("If the teacher's value is zero, the ratio to it is left out")

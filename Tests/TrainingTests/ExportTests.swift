@@ -93,11 +93,8 @@ struct ExportTests {
         let path = temporary.folder + "/student.safetensors"
         let layout = TinyRun().denoiser.layout
         var found: [[Float]] = []
-        for (student, values) in [
-            (EvaluationConfiguration.StudentWeights.average, ExportedValues.average), (.raw, .raw),
-            (.furtherAverage(decay: 0.5), .furtherAverage(decay: 0.5)),
-        ] {
-            configuration.evaluate.student = student
+        for values in [ExportedValues.average, .raw, .furtherAverage(decay: 0.5)] {
+            configuration.evaluate.student = values
             let export = try Self.export(.student, of: configuration, to: path)
             #expect(export.values == values)
             #expect(try SafetensorsFile(path: path).metadata["weights"] == values.name)
@@ -237,7 +234,7 @@ struct ExportTests {
     func example() throws {
         let export = try Self.export(.critic, of: configuration, to: temporary.folder + "/critic.safetensors")
         let path = temporary.folder + "/example.safetensors"
-        try DenoisingExample(export, configuration: configuration).write(to: path)
+        try ExportExample(export, configuration: configuration).write(to: path)
         let file = try SafetensorsFile(path: path)
         let count = try file.values("sigma", as: Float.self).count
         #expect(file.entries["x"]?.shape == [count, 1, 8, 8] && file.entries["denoised"]?.shape == [count, 1, 8, 8])

@@ -59,8 +59,8 @@ struct FewImagesTests {
     func classesOfOneImage() {
         for count in 1...12 {
             let images = LabelledImages(
-                pixels: [Float](repeating: 0, count: count), labels: Array(0..<count), height: 1, width: 1, channels: 1,
-                classCount: count)
+                pixels: [Float](repeating: 0, count: count), labels: Array(0..<count),
+                shape: ExampleShape(arraySizes: [1]), classCount: count)
             let (training, heldOut) = TrainingImages(images, seed: 1).splitForClassifier(seed: 1)
             #expect(training.count == count && heldOut.isEmpty)
         }

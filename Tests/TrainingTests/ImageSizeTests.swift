@@ -50,7 +50,7 @@ struct ImageSizeTests {
         _ = try runAllStages(configuration)
 
         let evaluation = try Data(contentsOf: URL(filePath: run.layout.evaluation))
-        let result = try JSONDecoder().decode(ClassImageResult.self, from: evaluation)
+        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluation)
         #expect(result.student.images == 70 && result.student.frechetDistance?.isFinite == true)
         let grid = try PNGFile.decode([UInt8](try Data(contentsOf: URL(filePath: run.layout.samples("student")))))
         // Ten cells a row, and three rows.
@@ -70,7 +70,7 @@ struct ImageSizeTests {
                 resolution: resolution, imageChannels: 3, classes: 1, attentionResolutions: [])
             _ = try runAllStages(configuration, upTo: .prepare)
             let examples = try configuration.kind.openPreparedData()
-            #expect(examples.height == resolution && examples.count == 1)
+            #expect(examples.shape.pictureSide == resolution && examples.count == 1)
             #expect(try examples.examples([0]).pixels.count == resolution * resolution * 3)
         }
     }

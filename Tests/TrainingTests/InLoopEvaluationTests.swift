@@ -59,7 +59,7 @@ struct InLoopEvaluationTests {
         #expect(best.distance == lowest)
 
         let texts = try runs.map { try Data(contentsOf: URL(filePath: $0.layout.evaluation)) }
-        let result = try JSONDecoder().decode(ClassImageResult.self, from: texts[0])
+        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: texts[0])
         let curve = try Journal.reading(path: runs[1].layout.journal).metric("dinov2_distance", stage: "distil")
         #expect(texts[0] == texts[1] && curve.count == 2 && curve.last?.value == result.student.dinov2Distance)
         #expect(try #require(result.dinov2?.distanceOfData) < #require(result.teacher.dinov2Distance))

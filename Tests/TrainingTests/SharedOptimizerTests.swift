@@ -178,8 +178,7 @@ struct SharedOptimizerTests {
 private final class LinearStage: TrainingStage {
     let (name, goal) = ("distil", StageDeclaration.Goal.steps(count: 3))
     let (microbatches, batch, checkpointInterval) = (8, 8, 0)
-    let images = TrainingImages(
-        LabelledImages(pixels: [0], labels: [0], height: 1, width: 1, channels: 1, classCount: 1), seed: 1)
+    let images = TrainingImages(LabelledImages(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
     let networks: [TrainedNetwork]
     private let layers: [LinearLayer]
     private let updated: [Int]

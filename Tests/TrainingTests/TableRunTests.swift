@@ -59,7 +59,8 @@ private struct FileRun {
     @discardableResult
     func train() throws -> ArrayResult {
         _ = try runAllStages(configuration)
-        return try JSONDecoder().decode(ArrayResult.self, from: Data(contentsOf: URL(filePath: layout.evaluation)))
+        return try JSONDecoder.ofEvaluations.decode(
+            ArrayResult.self, from: Data(contentsOf: URL(filePath: layout.evaluation)))
     }
 
     func export(_ role: ExportedRole = .student) throws -> WeightsExport {

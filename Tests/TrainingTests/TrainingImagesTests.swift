@@ -1,5 +1,6 @@
 import DMDDatasets
 import DMDDiffusion
+import DMDFiles
 import DMDTensors
 import DMDTraining
 import Testing
@@ -8,7 +9,7 @@ struct TrainingImagesTests {
     /// Image n has value n in all its pixels and label n mod 10.
     private let records = LabelledImages(
         pixels: (0..<23).flatMap { [Float](repeating: Float($0), count: 4) }, labels: (0..<23).map { $0 % 10 },
-        height: 2, width: 2, channels: 1, classCount: 10)
+        shape: ExampleShape(pictureSide: 2, channels: 1), classCount: 10)
 
     private func numbers(_ images: TrainingImages, first: Int, count: Int) throws -> [Int] {
         try images.batch(first: first, count: count).images.elements.enumerated()
@@ -79,9 +80,8 @@ struct TrainingImagesTests {
     @Test("Numbers known about an image are part of its condition")
     func conditionNumbers() throws {
         let measured = LabelledImages(
-            pixels: [1, 2, 3], labels: [0, 0, 0], numbers: [[1, -1], [2, -2], [3, -3]], height: 1, width: 1,
-            channels: 1,
-            classCount: 1)
+            pixels: [1, 2, 3], labels: [0, 0, 0], numbers: [[1, -1], [2, -2], [3, -3]],
+            shape: ExampleShape(arraySizes: [1]))
         let (images, condition) = try TrainingImages(measured, seed: 1).batch(first: 0, count: 3)
         #expect(condition.numbers == images.elements.map { [$0, -$0] })
     }

@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDEvaluation
+import DMDFiles
 import DMDModels
 import DMDTensors
 import Foundation

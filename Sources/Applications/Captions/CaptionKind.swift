@@ -1,6 +1,7 @@
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDFiles
 import DMDModels
 import DMDPublished
 import DMDRules
@@ -72,7 +73,7 @@ package struct CaptionKind: PictureKind {
             func figures(_ range: Range<Int>) -> CaptionResult.Pictures {
                 let found = OwnPictures(distances: distances[range], own: own[range], learntCount: learnt.count)
                 return .init(
-                    count: range.count, ownFirst: found.firstShare, ownAmongFive: found.amongFiveShare,
+                    pictures: range.count, ownFirst: found.firstShare, ownAmongFive: found.amongFiveShare,
                     nearestDistance: found.nearestDistance)
             }
             return .init(
@@ -118,7 +119,7 @@ package struct CaptionKind: PictureKind {
         let kept = chosen.indices.filter { !rows[$0 * width].isNaN }
         return LabelledImages(
             pixels: kept.flatMap { rows[$0 * width..<($0 + 1) * width] }, labels: kept.map { _ in 0 },
-            captions: kept.map { captions[chosen[$0]] }, height: network.resolution, width: network.resolution,
-            channels: network.imageChannels, classCount: 1)
+            captions: kept.map { captions[chosen[$0]] },
+            shape: ExampleShape(pictureSide: network.resolution, channels: network.imageChannels))
     }
 }

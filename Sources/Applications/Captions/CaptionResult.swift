@@ -7,25 +7,13 @@ package struct CaptionResult: EvaluationResult, Codable, Equatable {
     /// The figures of one generator for some captions.
     package struct Pictures: Codable, Sendable, Equatable {
         /// The number of pictures, one for each caption.
-        package let count: Int
+        package let pictures: Int
         /// The share of pictures for which the caption's own picture is the nearest one in the data, and the share for
         /// which it is among the five nearest.
         package let ownFirst: Double, ownAmongFive: Double
         /// The mean distance to the nearest picture of the training. If it is close to 0, the generator has learnt the
         /// pictures by heart.
         package let nearestDistance: Double
-
-        package init(count: Int, ownFirst: Double, ownAmongFive: Double, nearestDistance: Double) {
-            (self.count, self.ownFirst, self.ownAmongFive) = (count, ownFirst, ownAmongFive)
-            self.nearestDistance = nearestDistance
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case count = "pictures"
-            case ownFirst = "own_first"
-            case ownAmongFive = "own_among_five"
-            case nearestDistance = "nearest_distance"
-        }
     }
 
     /// The figures of one generator.
@@ -36,16 +24,6 @@ package struct CaptionResult: EvaluationResult, Codable, Equatable {
         package let known: Pictures
         /// The figures for captions that no network learnt; nil if the data have no such captions.
         package let leftOut: Pictures?
-
-        package init(networkCalls: Int, known: Pictures, leftOut: Pictures?) {
-            (self.networkCalls, self.known, self.leftOut) = (networkCalls, known, leftOut)
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case networkCalls = "network_calls"
-            case known
-            case leftOut = "left_out"
-        }
     }
 
     package let teacher: Generator, student: Generator
@@ -53,10 +31,6 @@ package struct CaptionResult: EvaluationResult, Codable, Equatable {
     package let seed: UInt64
     /// Nil if there are too few examples.
     package var verdict: Judgement?
-
-    package init(teacher: Generator, student: Generator, seed: UInt64) {
-        (self.teacher, self.student, self.seed) = (teacher, student, seed)
-    }
 }
 
 extension CaptionResult {
@@ -68,10 +42,10 @@ extension CaptionResult {
     ///     teacher, new captions             35        500     0.512                0.774
     ///     student, new captions              1        500     0.490                0.761
     package var summary: EvaluationSummary {
-        func row(_ name: String, _ generator: Generator, _ pictures: Pictures) -> [String] {
+        func row(_ name: String, _ generator: Generator, _ figures: Pictures) -> [String] {
             [
-                name, NumberText.count(generator.networkCalls), NumberText.count(pictures.count),
-                NumberText.share(pictures.ownFirst), NumberText.share(pictures.ownAmongFive),
+                name, NumberText.count(generator.networkCalls), NumberText.count(figures.pictures),
+                NumberText.share(figures.ownFirst), NumberText.share(figures.ownAmongFive),
             ]
         }
         let generators = [("teacher", teacher), ("student", student)]

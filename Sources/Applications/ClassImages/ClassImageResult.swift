@@ -24,26 +24,6 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         /// Fréchet distance in the features of `evaluate.features`; nil without it, or with too few images.
         package var dinov2Distance: Double?
 
-        /// The figures of one generator.
-        package init(
-            networkCalls: Int, frechetDistance: Double?, classAgreement: Double?, images: Int,
-            certificate: Certificate? = nil, dinov2Distance: Double? = nil
-        ) {
-            self.networkCalls = networkCalls
-            self.frechetDistance = frechetDistance
-            self.classAgreement = classAgreement
-            self.images = images
-            self.certificate = certificate
-            self.dinov2Distance = dinov2Distance
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case networkCalls = "network_calls"
-            case frechetDistance = "frechet_distance"
-            case classAgreement = "class_agreement"
-            case dinov2Distance = "dinov2_distance"
-            case images, certificate
-        }
     }
 
     /// The student's figures divided by the teacher's. A ratio is nil if a figure is missing, or if the teacher's is 0.
@@ -55,18 +35,11 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
 
         fileprivate init(of student: Generator, to teacher: Generator) {
             func ratio(_ figure: (Generator) -> Double?) -> Double? {
-                guard let (dividend, divisor) = figure(student).flatMap({ own in figure(teacher).map { (own, $0) } }),
-                    divisor != 0
-                else { return nil }
+                guard let dividend = figure(student), let divisor = figure(teacher), divisor != 0 else { return nil }
                 return dividend / divisor
             }
             frechetDistance = ratio(\.frechetDistance)
             classAgreement = ratio(\.classAgreement)
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case frechetDistance = "frechet_distance"
-            case classAgreement = "class_agreement"
         }
     }
 
@@ -76,17 +49,8 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         @OrNull package var heldOutAccuracy: Double?
 
         /// With 1, it has learnt nothing. Nil in the files of versions up to 4662535.
-        package let classes: Int?
+        package var classes: Int?
 
-        /// The figures of the classifier.
-        package init(heldOutAccuracy: Double?, classes: Int? = nil) {
-            (self.heldOutAccuracy, self.classes) = (heldOutAccuracy, classes)
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case heldOutAccuracy = "held_out_accuracy"
-            case classes
-        }
     }
 
     /// The pretrained network of the second distance.
@@ -95,11 +59,6 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         package let model: String
         /// The distance of as many other real images; nil if the data have too few.
         @OrNull package var distanceOfData: Double?
-
-        private enum CodingKeys: String, CodingKey {
-            case model
-            case distanceOfData = "distance_of_data"
-        }
     }
 
     /// The teacher, sampled with many network calls.
@@ -133,11 +92,6 @@ package struct ClassImageResult: EvaluationResult, Codable, Equatable {
         self.seed = seed
         self.notes = notes.isEmpty ? nil : notes
         self.dinov2 = dinov2
-    }
-
-    private enum CodingKeys: String, CodingKey {
-        case teacher, student, classifier, features, seed, notes, dinov2, verdict
-        case studentToTeacher = "student_to_teacher"
     }
 }
 

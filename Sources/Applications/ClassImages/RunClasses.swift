@@ -27,7 +27,7 @@ extension PictureKind {
                 wanted: "the \(text(recorded, without: survey.classNames)), that the run began with",
                 cure: "correct the data, or begin again with --fresh")
         }
-        return try opened(survey, in: recorded, side: source.height)
+        return try opened(survey, in: recorded, side: source.shape.sizes[0])
     }
 
     /// Writes down the order of the classes, unless the run has done this before.
@@ -58,7 +58,7 @@ extension PictureKind {
         guard case .folders = survey.layout.source, otherOrder != survey.classNames,
             FileManager.default.fileExists(atPath: RunFolderLayout(configuration.run.folder).latents)
         else { return source }
-        let other = try opened(survey, in: otherOrder, side: source.height)
+        let other = try opened(survey, in: otherOrder, side: source.shape.sizes[0])
         guard let otherPictures = other.survey?.pictures,
             let (files, make) = try latents(of: source, batch: 1).map({ ($0.files.keepingBatch, $0.make) }),
             let makeOther = try latents(of: other, batch: 1)?.make

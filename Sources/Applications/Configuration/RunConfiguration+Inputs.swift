@@ -10,10 +10,9 @@ extension RunConfiguration {
     /// The files that the run reads, by their keys.
     private var inputs: [(key: String, path: String)] {
         var inputs = [
-            ("data.labels", data.labels), ("data.autoencoder", data.autoencoder),
-            ("data.calorimeter", data.calorimeter),
-            ("teacher.weights", teacher.weights), ("distil.prompts", distil.prompts),
+            ("data.labels", data.labels), ("teacher.weights", teacher.weights), ("distil.prompts", distil.prompts),
         ]
+        inputs += Self.copiedFiles.map { ($0.key, self[keyPath: $0.file]) }
         if case .file(let path) = data.source {
             inputs = ((try? ArrayFile.files(at: path)) ?? [path]).map { ("data.source", $0) } + inputs
         }

@@ -4,7 +4,6 @@ import DMDModels
 import DMDONNX
 import DMDPublished
 package import DMDRuns
-import DMDShowers
 package import DMDTraining
 import DMDTransforms
 import Foundation
@@ -49,7 +48,7 @@ extension RunConfiguration {
         }
         if teacher.model == nil { try AtomicFile.write(network.json, to: layout.network) }
         for (_, file, copy) in Self.copiedFiles {
-            let (value, target) = (self[keyPath: file], layout[keyPath: copy])
+            let (value, target) = (self[keyPath: file], layout.copy(copy))
             let path = file == \.data.autoencoder ? (try? autoencoderPath(value)) ?? value : value
             guard Self.namesFile(value), !DurableFolder.isFolder(path), !path.isSame(as: target),
                 let content = FileManager.default.contents(atPath: path)
@@ -58,26 +57,9 @@ extension RunConfiguration {
         }
     }
 
-    /// A small file that the run folder has a copy of.
-    private typealias CopiedFile = (
-        key: String, file: WritableKeyPath<RunConfiguration, String>, copy: KeyPath<RunFolderLayout, String>
-    )
-
-    private static var copiedFiles: [CopiedFile] {
-        [
-            ("data.calorimeter", \.data.calorimeter, \.calorimeter),
-            ("data.autoencoder", \.data.autoencoder, \.autoencoder),
-        ]
-    }
-
-    /// False for what comes with the programs.
-    private static func namesFile(_ value: String) -> Bool {
-        !value.isEmpty && Calorimeter.builtIn[value] == nil && ShippedWeights(rawValue: value) == nil
-    }
-
     private mutating func useCopies(where isWanted: (String) -> Bool) {
         for (_, file, copy) in Self.copiedFiles {
-            let (path, target) = (self[keyPath: file], RunFolderLayout(run.folder)[keyPath: copy])
+            let (path, target) = (self[keyPath: file], RunFolderLayout(run.folder).copy(copy))
             if Self.namesFile(path), isWanted(path), FileManager.default.fileExists(atPath: target) {
                 self[keyPath: file] = target
             }
@@ -91,6 +73,6 @@ extension RunConfiguration {
     /// The keys whose files are the run's own copies.
     private var keysOfCopies: Set<String> {
         let layout = RunFolderLayout(run.folder)
-        return Set(Self.copiedFiles.filter { self[keyPath: $0.file] == layout[keyPath: $0.copy] }.map(\.key))
+        return Set(Self.copiedFiles.filter { self[keyPath: $0.file] == layout.copy($0.copy) }.map(\.key))
     }
 }

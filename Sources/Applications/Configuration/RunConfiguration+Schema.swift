@@ -518,3 +518,18 @@ extension ConfigurationRule where Value == UpdateRatio {
         }
     }
 }
+
+extension RunConfiguration {
+    /// The small files that the run folder has copies of, and the names of these.
+    static var copiedFiles: [(key: String, file: WritableKeyPath<Self, String>, copy: String)] {
+        [
+            ("data.calorimeter", \.data.calorimeter, "calorimeter.xml"),
+            ("data.autoencoder", \.data.autoencoder, "autoencoder.safetensors"),
+        ]
+    }
+
+    /// False for what comes with the programs.
+    static func namesFile(_ value: String) -> Bool {
+        !value.isEmpty && Calorimeter.builtIn[value] == nil && ShippedWeights(rawValue: value) == nil
+    }
+}

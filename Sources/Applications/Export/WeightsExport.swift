@@ -41,10 +41,7 @@ package struct WeightsExport: Sendable {
         }
         self.role = role
         self.values =
-            values
-            ?? (role == .student
-                ? configuration.evaluate.student.exported
-                : names(.average).isEmpty ? .raw : .average)
+            values ?? (role == .student ? configuration.evaluate.student : names(.average).isEmpty ? .raw : .average)
         let found = names(self.values)
         guard !found.isEmpty else {
             if !names(.raw).isEmpty { throw .noAverage(path: checkpoint.folder, network: role.rawValue) }
@@ -112,17 +109,6 @@ package struct WeightsExport: Sendable {
                 try writer.append(name, value)
             }
             return try writer.finish()
-        }
-    }
-}
-
-extension EvaluationConfiguration.StudentWeights {
-    fileprivate var exported: ExportedValues {
-        switch self {
-        case .raw: .raw
-        case .best: .best
-        case .average: .average
-        case .furtherAverage(let decay): .furtherAverage(decay: decay)
         }
     }
 }

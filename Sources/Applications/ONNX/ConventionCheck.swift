@@ -158,9 +158,8 @@ extension PixelSpread {
 extension LabelledImages {
     fileprivate func scaled(by factor: Double, adding shift: Double) -> Self {
         LabelledImages(
-            pixels: pixels.map { Float(factor * Double($0) + shift) }, labels: labels, numbers: numbers, height: height,
-            width: width,
-            channels: channels, classCount: classCount)
+            pixels: pixels.map { Float(factor * Double($0) + shift) }, labels: labels, numbers: numbers, shape: shape,
+            classCount: classCount)
     }
 }
 

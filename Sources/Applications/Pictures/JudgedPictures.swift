@@ -93,9 +93,8 @@ struct JudgedPictures: JudgedData {
     /// Nil if there are only captions.
     static func plan(_ configuration: RunConfiguration, _ examples: any ExampleSource) -> JudgingPlan? {
         guard examples.hasImages else { return nil }
-        let shape = ExampleShape(pictureSide: examples.height, channels: examples.channels)
         return JudgingPlan(
-            configuration, shape: shape, width: shape.count,
+            configuration, shape: examples.shape, width: examples.elementCount,
             mostExamples: min(examples.count, mostExamples(configuration)))
     }
 }

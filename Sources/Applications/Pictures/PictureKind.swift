@@ -146,7 +146,7 @@ extension PictureKind {
                 pixels += [Float](repeating: 0, count: source.elementCount)
             }
         }
-        return (Tensor(pixels, Shape(range.count, source.height, source.width, source.channels)), leftOut)
+        return (Tensor(pixels, Shape([range.count] + source.shape.sizes)), leftOut)
     }
 
     package func notes(on source: any ExampleSource) throws -> [String] { try pictureNotes(on: source) }

@@ -31,16 +31,16 @@ extension PictureKind {
                 found: "classes of its own", wanted: "those of data.labels", cure: "leave data.labels out")
         }
         if let survey = examples.survey { try check(survey) }
-        let found = (examples.height, examples.width, examples.channels, examples.classCount)
+        let found = (examples.shape.sizes, examples.classCount)
         // With an autoencoder, the data must be pictures that it can read. Prompts without pictures have the size of
         // the networks' images.
         let wanted =
             data.autoencoder.isEmpty || !examples.hasImages
-            ? (network.resolution, network.resolution, network.imageChannels, network.classes)
-            : (side, side, 3, network.classes)
+            ? ([network.resolution, network.resolution, network.imageChannels], network.classes)
+            : ([side, side, 3], network.classes)
         guard found == wanted else {
-            func text(_ size: (Int, Int, Int, Int)) -> String {
-                "\(size.0)x\(size.1)x\(size.2) images of \(size.3) classes"
+            func text(_ size: ([Int], Int)) -> String {
+                "\(size.0.map(String.init).joined(separator: "x")) images of \(size.1) classes"
             }
             throw DataMismatch(found: text(found), wanted: text(wanted))
         }

@@ -1,19 +1,17 @@
 package import DMDDatasets
+import DMDFiles
 import DMDTraining
 import Foundation
 
 /// All that a run needs of its pictures once they are prepared. A restart reads this instead of their folders and captions.
 struct SourceOutline: ExampleSource, Codable {
-    let count: Int, height: Int, width: Int, channels: Int, classCount: Int
+    let count: Int, shape: ExampleShape, classCount: Int
     let labels: [Int], captions: [String]
     let hasImages: Bool
-    var memoryByteCount: Int { 0 }
 
     init(_ source: any ExampleSource) {
-        (count, height, width, channels) = (source.count, source.height, source.width, source.channels)
-        (classCount, labels, captions, hasImages) = (
-            source.classCount, source.labels, source.captions, source.hasImages
-        )
+        (count, shape, classCount) = (source.count, source.shape, source.classCount)
+        (labels, captions, hasImages) = (source.labels, source.captions, source.hasImages)
     }
 
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages { throw .notOpen }

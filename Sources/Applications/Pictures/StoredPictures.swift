@@ -23,10 +23,8 @@ struct StoredPictures: ExampleSource {
         scale = PictureScale(configuration, survey.pictures)
     }
 
-    var height: Int { side }
-    var width: Int { side }
+    var shape: ExampleShape { ExampleShape(pictureSide: side, channels: channels) }
     var count: Int { pictures.count }
-    var memoryByteCount: Int { 0 }
 
     /// Reads a picture as its file has it.
     func picture(_ index: Int) throws(DatasetError) -> Picture { try pictures[index].picture() }
@@ -39,19 +37,18 @@ struct StoredPictures: ExampleSource {
             pixels += CentredSquare.scaled(picture, side: side, channels: channels, levels: try scale.levels())
         }
         return LabelledImages(
-            pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] },
-            height: side, width: side, channels: channels, classCount: classCount)
+            pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] }, shape: shape,
+            classCount: classCount)
     }
 }
 
 /// Pictures or latents that the run has prepared. They stay in their files until somebody asks for them. So memory does
 /// not grow with the data.
 struct PreparedPictures: ExampleSource {
-    let height: Int, width: Int, channels: Int
+    let shape: ExampleShape
     let classCount: Int
     let labels: [Int]
     let captions: [String]
-    let memoryByteCount = 0
 
     /// The places of the images in the files.
     private let kept: [Int]
@@ -61,8 +58,8 @@ struct PreparedPictures: ExampleSource {
     init(
         _ source: any ExampleSource, leaving leftOut: [Int], in files: BatchFiles, _ network: NetworkConfiguration
     ) {
-        (height, width) = (network.resolution, network.resolution)
-        (channels, classCount) = (network.imageChannels, source.classCount)
+        shape = ExampleShape(pictureSide: network.resolution, channels: network.imageChannels)
+        classCount = source.classCount
         kept = source.indices(leaving: leftOut)
         (labels, captions) = source.meanings(of: kept)
         self.files = files
@@ -78,8 +75,8 @@ struct PreparedPictures: ExampleSource {
             throw .readFailed(path: files.folder, reason: "\(error)")
         }
         return LabelledImages(
-            pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] },
-            height: height, width: width, channels: channels, classCount: classCount)
+            pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] }, shape: shape,
+            classCount: classCount)
     }
 }
 

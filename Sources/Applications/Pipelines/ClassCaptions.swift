@@ -1,4 +1,5 @@
 import DMDDatasets
+import DMDFiles
 import DMDPublished
 import DMDTraining
 
@@ -46,21 +47,16 @@ extension ModelClasses {
 struct ClassCaptions: ExampleSource {
     private let source: any ExampleSource
     let captions: [String]
-    let classCount = 1
 
     init(_ source: any ExampleSource) { (self.source, captions) = (source, source.labels.map(String.init)) }
 
-    var height: Int { source.height }
-    var width: Int { source.width }
-    var channels: Int { source.channels }
+    var shape: ExampleShape { source.shape }
     var count: Int { source.count }
-    var labels: [Int] { [Int](repeating: 0, count: count) }
     var memoryByteCount: Int { source.memoryByteCount + MemoryLayout<String>.stride * count }
 
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
         LabelledImages(
             pixels: try source.examples(indices).pixels, labels: indices.map { _ in 0 },
-            captions: indices.map { captions[$0] }, height: height, width: width, channels: channels,
-            classCount: classCount)
+            captions: indices.map { captions[$0] }, shape: shape, classCount: classCount)
     }
 }

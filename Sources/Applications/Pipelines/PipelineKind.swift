@@ -71,11 +71,9 @@ extension ModelFolder {
 /// Encoded captions, and the latents of their pictures if there are any. They stay in their files until somebody asks
 /// for them. So memory does not grow with the data.
 private struct EncodedExamples: ExampleSource {
-    let height: Int, width: Int, channels: Int
-    let classCount = 1
+    let shape: ExampleShape
     let captions: [String]
     let hasImages: Bool
-    let memoryByteCount = 0
 
     /// The places of the examples in the files.
     private let kept: [Int]
@@ -91,7 +89,7 @@ private struct EncodedExamples: ExampleSource {
         _ source: any ExampleSource, latents: BatchFiles?, texts: BatchFiles, _ model: ModelFolder,
         _ network: NetworkConfiguration
     ) throws(CheckpointError) {
-        (height, width, channels) = (network.resolution, network.resolution, network.imageChannels)
+        shape = ExampleShape(pictureSide: network.resolution, channels: network.imageChannels)
         kept = source.indices(leaving: try latents?.leftOut() ?? [])
         let all = source.captions
         captions = kept.map { all[$0] }
@@ -103,12 +101,11 @@ private struct EncodedExamples: ExampleSource {
         nothing =
             encoders.zerosForNoPrompt
             ? [Float](repeating: 0, count: textCount) : try texts.values([0], elementCount: textCount)
-        let scale = model.pipeline.latents.pixelsPerLatent
-        sizes = encoders.sizes(height: height * scale, width: width * scale)
+        let side = network.resolution * model.pipeline.latents.pixelsPerLatent
+        sizes = encoders.sizes(height: side, width: side)
     }
 
     var count: Int { kept.count }
-    var labels: [Int] { [Int](repeating: 0, count: count) }
 
     func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
         let places = indices.map { kept[$0] }
@@ -124,7 +121,7 @@ private struct EncodedExamples: ExampleSource {
                 pixels: pixels, labels: indices.map { _ in 0 }, captions: indices.map { captions[$0] },
                 encodedCaptions: EncodedCaptions(
                     states: states, nothing: nothing, pooledCount: pooledCount, sizes: sizes),
-                height: height, width: width, channels: channels, classCount: classCount)
+                shape: shape, classCount: classCount)
         } catch {
             throw .readFailed(path: texts.folder, reason: "\(error)")
         }

@@ -39,8 +39,8 @@ package struct PointKind: DataKind {
     package func open() -> any ExampleSource {
         let count = 10_000
         return LabelledImages(
-            pixels: Self.mixture.points(count, seed: 1, set: 0), labels: [Int](repeating: 0, count: count), height: 1,
-            width: 1, channels: Self.mixture.dimensions, classCount: 1)
+            pixels: Self.mixture.points(count, seed: 1, set: 0), labels: [Int](repeating: 0, count: count),
+            shape: ExampleShape(arraySizes: [Self.mixture.dimensions]))
     }
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? {

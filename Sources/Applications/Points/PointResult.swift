@@ -25,13 +25,6 @@ package struct PointResult: EvaluationResult, Codable, Equatable {
             worstWeightError = coverage.worstWeightError
             self.energyDistance = energyDistance
         }
-
-        private enum CodingKeys: String, CodingKey {
-            case networkCalls = "network_calls"
-            case modesFound = "modes_found"
-            case worstWeightError = "worst_weight_error"
-            case energyDistance = "energy_distance"
-        }
     }
 
     /// The number of modes of the mixture.
@@ -65,16 +58,6 @@ package struct PointResult: EvaluationResult, Codable, Equatable {
         energyDistance = student.energyDistance
         self.energyDistanceOfFreshData = energyDistanceOfFreshData
         (self.modes, self.points, self.dataPoints, self.seed) = (modes, points, dataPoints, seed)
-    }
-
-    private enum CodingKeys: String, CodingKey {
-        case modes, student, teacher, points, seed
-        case modesFound = "modes_found"
-        case worstWeightError = "worst_weight_error"
-        case energyDistance = "energy_distance"
-        case energyDistanceOfFreshData = "energy_distance_of_fresh_data"
-        case teacherKind = "teacher_kind"
-        case dataPoints = "data_points"
     }
 }
 

@@ -127,11 +127,9 @@ package struct ArrayData: Sendable {
             throw .countsDiffer(
                 first: self.values[0].name, firstCount: count, second: other.name, secondCount: other.count)
         }
-        if choice.contents.isOfPar04, Set(files.map(Par04File.angle)).count > 1, !conditions.contains("angle") {
-            notes.append("the files have particles of several angles; add angle to data.conditions, or name one file")
-        }
+        if let note = choice.contents.convention?.note(files, conditions) { notes.append(note) }
         textSettings = try ArrayFile.textSettings(of: files[0], hints: hints)
-        (self.form, isOfPar04) = (form, choice.contents.isOfPar04)
+        (self.form, hasReversedAxes) = (form, choice.contents.convention?.hasReversedAxes == true)
         origin = Origin(
             fileCount: files.count, firstFile: files[0],
             arrays: chosen == .last ? [] : choice.values + choice.conditions,
@@ -151,8 +149,8 @@ package struct ArrayData: Sendable {
                 + "numbers, begin a new run"
     }
 
-    /// True if the cells of an example are in the order of Par04: radius, angle, layer.
-    package private(set) var isOfPar04 = false
+    /// True if the program that wrote the files stores the axes of an example in the reverse of their usual order.
+    package private(set) var hasReversedAxes = false
 
     /// Where the examples come from.
     private struct Origin: Sendable {

@@ -192,7 +192,7 @@ package enum ArrayFile {
                 }
             }
             if let file = Par04File(path: path, arrays: contents.arrays) {
-                (contents.arrays, contents.isOfPar04) = (file.names, true)
+                (contents.arrays, contents.convention) = (file.names, Par04File.convention)
             }
         }
         return contents

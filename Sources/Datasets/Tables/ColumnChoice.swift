@@ -44,7 +44,7 @@ struct ColumnChoice {
         among members: [String], of table: String, in path: String
     ) throws(DatasetError) -> [String] {
         var (found, refusal) = ([(name: String, sizes: [Int])](), nil as DatasetError?)
-        for name in members where !contents.isOfPar04 || name == Par04File.values {
+        for name in members where name == contents.convention?.values ?? name {
             let own = name.split(separator: "/").last.map(String.init) ?? ""
             guard !own.hasPrefix("Unnamed: ") else {
                 notes.append("left out `\(own)`, a column without a name, such as the index of pandas")

@@ -158,7 +158,7 @@ package struct DiscriminatorHead: Sendable {
             size /= 2
         }
         stages.append(stage(&layout, kernel: size, stride: size, padding: 0))
-        output = ConvolutionLayer(&layout, "\(name).\(index)", inputs: channels, outputs: 1, kernel: 1, padding: 0)
+        output = ConvolutionLayer(&layout, "\(name).\(index)", inputs: channels, outputs: 1, kernel: 1)
     }
 
     /// Shapes: x `[N, h, w, channels]`, result `[N, 1, 1, 1]`.

@@ -137,7 +137,10 @@ private struct BandSpectrum {
 
     init(height: Int, width: Int) {
         transforms = [height, width].map { side in
-            let angles = (0..<side * side).map { Double($0 / side) * (Double($0 % side) + 0.5) * .pi / Double(side) }
+            let angles = (0..<side * side).map { (place: Int) -> Double in
+                let (wave, cell) = (Double(place / side), Double(place % side) + 0.5)
+                return wave * cell * Double.pi / Double(side)
+            }
             return Tensor(angles.map { Float(cos($0)) }, Shape(side, side))
         }
         let byBand = Dictionary(grouping: 1..<height * width) { place -> Int in

@@ -22,8 +22,7 @@ struct NetworkJudge {
         let widths = [3 * window[2], 16, 32, 32]
         for index in 0..<3 {
             let (name, outputs) = ("block\(index)", widths[index + 1])
-            let layer = ConvolutionLayer(
-                &layout, name, inputs: widths[index], outputs: outputs, kernel: 3, stride: 2, padding: 1)
+            let layer = ConvolutionLayer(&layout, name, inputs: widths[index], outputs: outputs, kernel: 3, stride: 2)
             convolutions.append((layer, NormalizationLayer(&layout, name + ".norm", channels: outputs)))
         }
         addLayers([widths[3], 1])

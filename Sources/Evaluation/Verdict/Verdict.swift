@@ -28,7 +28,7 @@ package struct Verdict: Codable, Sendable, Equatable {
     package let judge: String, auc: Double, lowest: Double, highest: Double
     package let judges: [Opinion]
     /// A judge that truly reaches this AUC finds the difference in four of five trials.
-    package let detectableAUC: Double
+    package let detectableAuc: Double
     /// See ``Nearness``.
     package let distance: Double, coverage: Double
     /// What other tests have found, in words.
@@ -36,17 +36,12 @@ package struct Verdict: Codable, Sendable, Equatable {
     /// True if nothing was found that chance cannot explain.
     package let passes: Bool
 
-    private enum CodingKeys: String, CodingKey {
-        case judge, auc, lowest, highest, judges, distance, coverage, differences, passes
-        case detectableAUC = "detectable_auc"
-    }
-
     /// Traps: without a judge.
     package init(_ judges: [Opinion], distance: Double, coverage: Double, differences: [String] = []) {
         let strongest = judges.reduce(judges[0]) { $1.auc > $0.auc ? $1 : $0 }
         (judge, auc, self.judges) = (strongest.judge, strongest.auc, judges)
         (lowest, highest) = (max(0, auc - 1.96 * strongest.error), min(1, auc + 1.96 * strongest.error))
-        detectableAUC = min(1, judges[0].threshold + 0.84 * judges[0].errorOfChance)
+        detectableAuc = min(1, judges[0].threshold + 0.84 * judges[0].errorOfChance)
         (self.distance, self.coverage, self.differences) = (distance, coverage, differences)
         passes = differences.isEmpty && judges.allSatisfy { $0.auc <= $0.threshold }
     }
@@ -78,12 +73,12 @@ package struct Verdict: Codable, Sendable, Equatable {
                 + (isSaturated ? " So near 1, only distance and coverage say how far they are." : "")
         }
         let power =
-            "With \(NumberText.count(judges[0].examples)) \(examples) in the test, an AUC of \(short(detectableAUC)) "
+            "With \(NumberText.count(judges[0].examples)) \(examples) in the test, an AUC of \(short(detectableAuc)) "
             + "or more would probably have been found."
         if !passes {
             return "No classifier tells the student's \(examples) from real ones, but other tests do. " + power
         }
-        return detectableAUC > Certificate.mostConclusiveAUC
+        return detectableAuc > Certificate.mostConclusiveAUC
             ? "No difference was found, but the \(examples) are too few to trust that. " + power
             : "No difference was found between the student's \(examples) and real ones. " + power
     }

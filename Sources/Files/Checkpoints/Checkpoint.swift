@@ -70,22 +70,12 @@ extension Manifest {
     }
 
     func encoded() -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
-        do {
-            return [UInt8](try encoder.encode(self)) + [UInt8(ascii: "\n")]
-        } catch {
-            preconditionFailure("manifest: strings and integers that JSON cannot hold: \(error)")
-        }
+        Array((JSONEncoder.sorted([.prettyPrinted, .withoutEscapingSlashes]).text(of: self) + "\n").utf8)
     }
 
     /// Returns nil if `bytes` are not a manifest.
     static func decoded(_ bytes: [UInt8]) -> Manifest? {
-        do {
-            return try JSONDecoder().decode(Manifest.self, from: Data(bytes))
-        } catch {
-            return nil
-        }
+        try? JSONDecoder().decode(Manifest.self, from: Data(bytes))
     }
 }
 

@@ -62,12 +62,7 @@ extension CheckpointStore {
 
     /// The name of the file with a rank's share.
     static func shardName(rank: Int, of rankCount: Int) -> String {
-        "shard-\(fiveDigits(rank))-of-\(fiveDigits(rankCount)).safetensors"
-    }
-
-    private static func fiveDigits(_ number: Int) -> String {
-        let digits = String(number)
-        return String(repeating: "0", count: max(0, 5 - digits.count)) + digits
+        String(format: "shard-%05ld-of-%05ld.safetensors", rank, rankCount)
     }
 
     /// Writes the manifest of a save. `publish` reads it, perhaps in another process.
@@ -91,7 +86,7 @@ extension CheckpointStore {
         }
         // A repeated request: the process that published the checkpoint died before it could say so.
         if !DurableFolder.exists(save.folder),
-            case .success(let published) = inspect(step: step, hashingContent: false),
+            case .sound(let published) = judge(step: step, hashingContent: false),
             published.manifest.launchNumber == launchNumber
         {
             return published
@@ -140,12 +135,9 @@ extension CheckpointStore {
         guard steps.count > retention.keepLast else { return [] }
         var rejected: [RejectedCheckpoint] = []
         let outdated = try retention.outdated(steps) { step in
-            switch judge(step: step, hashingContent: true) {
-            case .sound: return true
-            case .rejected(let found):
-                rejected.append(found)
-                return false
-            }
+            guard case .rejected(let found) = judge(step: step, hashingContent: true) else { return true }
+            rejected.append(found)
+            return false
         }
         for old in outdated {
             // Another version of the program can still use its own checkpoints.

@@ -125,9 +125,11 @@ extension CheckpointStore {
     }
 
     /// Checks the commit mark, the manifest and the files of one step. Hashes the files only with `hashingContent`.
-    func inspect(step: Int, hashingContent: Bool) -> Result<Checkpoint, Defect> {
+    ///
+    /// A missing checkpoint is rejected too.
+    package func judge(step: Int, hashingContent: Bool) -> CheckpointInspection {
         let folder = path(Self.stepName(step))
-        return Result { () throws(Defect) in
+        do throws(Defect) {
             let (manifest, hash) = try committedManifest(in: folder)
             guard manifest.step == step else {
                 throw Defect(fault: .manifest, detail: "its manifest belongs to step \(manifest.step)")
@@ -136,7 +138,9 @@ extension CheckpointStore {
             for (name, fingerprint) in manifest.files.sorted(by: { $0.key < $1.key }) where manifest.isOnNodes != true {
                 try Self.check(name, fingerprint, in: folder, hashingContent: hashingContent)
             }
-            return Checkpoint(manifest: manifest, folder: folder, manifestSHA256: hash)
+            return .sound(Checkpoint(manifest: manifest, folder: folder, manifestSHA256: hash))
+        } catch {
+            return .rejected(RejectedCheckpoint(step: step, fault: error.fault, detail: error.detail, folder: folder))
         }
     }
 
@@ -230,17 +234,5 @@ extension CheckpointStore {
             throw .unknownStep(folder: folder, step: step, present: present.reversed())
         }
         return judge(step: step, hashingContent: true)
-    }
-
-    /// Judges the checkpoint of one step. A missing one is rejected too.
-    package func judge(step: Int, hashingContent: Bool) -> CheckpointInspection {
-        switch inspect(step: step, hashingContent: hashingContent) {
-        case .success(let checkpoint):
-            .sound(checkpoint)
-        case .failure(let defect):
-            .rejected(
-                RejectedCheckpoint(
-                    step: step, fault: defect.fault, detail: defect.detail, folder: path(Self.stepName(step))))
-        }
     }
 }

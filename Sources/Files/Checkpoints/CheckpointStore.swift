@@ -80,7 +80,7 @@ extension CheckpointStore {
     package func best() throws(CheckpointError) -> Checkpoint? {
         var best: (checkpoint: Checkpoint, distance: Double)?
         for step in try publishedSteps() {
-            guard case .success(let checkpoint) = inspect(step: step, hashingContent: false),
+            guard case .sound(let checkpoint) = judge(step: step, hashingContent: false),
                 let distance = checkpoint.distance, distance < best?.distance ?? .infinity
             else { continue }
             best = (checkpoint, distance)

@@ -154,14 +154,7 @@ extension SafetensorsHeader {
                     dataOffsets: [entry.byteRange.lowerBound, entry.byteRange.upperBound]))
         }
         if !metadata.isEmpty { records[Self.metadataKey] = .metadata(metadata) }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let json: [UInt8]
-        do {
-            json = [UInt8](try encoder.encode(records))
-        } catch {
-            throw Fault(reason: "its header cannot be written as JSON: \(error)")
-        }
+        let json = Array(JSONEncoder.sorted(.withoutEscapingSlashes).text(of: records).utf8)
         guard json.count <= SafetensorsFile.headerByteCountMax else {
             throw Fault(
                 reason: "its description takes \(json.count / 1_000_000) MB, but safetensors allows "

@@ -2,7 +2,7 @@ import DMDDiffusion
 import DMDTensors
 import Foundation
 
-/// A small text encoder that is trained together with the network that reads it: word vectors, places, and `layers`
+/// A small text encoder that is trained together with the network that reads it: word vectors, places, and two
 /// transformer layers (`model.text.…`).
 struct CaptionEncoder: Sendable {
     private let words: Int
@@ -12,13 +12,15 @@ struct CaptionEncoder: Sendable {
     private let channels: Int
     private let mostWords: Int
 
-    /// `channels` is the width of a word's state, a multiple of ``channelsPerHead``; `embedding` that of the summary.
-    /// Words after the first `mostWords` are left out.
-    init(_ layout: inout ParameterLayout, channels: Int, mostWords: Int, embedding: Int, layers: Int = 2) {
-        (self.channels, self.mostWords) = (channels, mostWords)
+    /// Nil if the network reads no captions. `textChannels` is the width of a word's state, a multiple of ``channelsPerHead``;
+    /// `embedding` that of the summary. Words after the first `textWords` are left out.
+    init?(_ layout: inout ParameterLayout, _ configuration: NetworkConfiguration, embedding: Int) {
+        let channels = configuration.textChannels
+        guard channels != 0 else { return nil }
+        (self.channels, mostWords) = (channels, configuration.textWords)
         words = layout.add("model.text.words", [CaptionWords.rowCount, channels], .normal(deviation: 0.25))
         places = layout.add("model.text.places", [mostWords, channels], .normal(deviation: 0.02))
-        self.layers = (0..<layers).map { index in
+        layers = (0..<2).map { index in
             TransformerLayer(
                 &layout, "model.text.layers.\(index)", channels: channels, heads: channels / Self.channelsPerHead)
         }
@@ -85,11 +87,10 @@ struct CaptionAttentionBlock: Sendable {
     /// `textChannels` is the width of a word's state.
     init(_ layout: inout ParameterLayout, _ name: String, channels: Int, textChannels: Int, heads: Int) {
         norm = NormalizationLayer(&layout, name + ".text_norm", channels: channels)
-        queries = ConvolutionLayer(
-            &layout, name + ".text_q", inputs: channels, outputs: channels, kernel: 1, padding: 0)
+        queries = ConvolutionLayer(&layout, name + ".text_q", inputs: channels, outputs: channels, kernel: 1)
         keysAndValues = LinearLayer(&layout, name + ".text_kv", inputs: textChannels, outputs: 2 * channels)
         projection = ConvolutionLayer(
-            &layout, name + ".text_proj", inputs: channels, outputs: channels, kernel: 1, padding: 0, startsAtZero: true
+            &layout, name + ".text_proj", inputs: channels, outputs: channels, kernel: 1, startsAtZero: true
         )
         self.heads = heads
     }

@@ -113,17 +113,16 @@ package struct ResnetBlock: Sendable {
         epsilon: Float
     ) {
         norm1 = NormalizationLayer(&layout, name + ".norm1", channels: inputs, groups: groups, epsilon: epsilon)
-        conv1 = ConvolutionLayer(&layout, name + ".conv1", inputs: inputs, outputs: outputs, kernel: 3, padding: 1)
+        conv1 = ConvolutionLayer(&layout, name + ".conv1", inputs: inputs, outputs: outputs, kernel: 3)
         timeProjection = embedding.map {
             LinearLayer(&layout, name + ".time_emb_proj", inputs: $0, outputs: outputs)
         }
         norm2 = NormalizationLayer(&layout, name + ".norm2", channels: outputs, groups: groups, epsilon: epsilon)
-        conv2 = ConvolutionLayer(&layout, name + ".conv2", inputs: outputs, outputs: outputs, kernel: 3, padding: 1)
+        conv2 = ConvolutionLayer(&layout, name + ".conv2", inputs: outputs, outputs: outputs, kernel: 3)
         shortcut =
             inputs == outputs
             ? nil
-            : ConvolutionLayer(
-                &layout, name + ".conv_shortcut", inputs: inputs, outputs: outputs, kernel: 1, padding: 0)
+            : ConvolutionLayer(&layout, name + ".conv_shortcut", inputs: inputs, outputs: outputs, kernel: 1)
     }
 
     /// Shapes: x `[N, H, W, inputs]`, embedding `[N, E]`, after its SiLU; result `[N, H, W, outputs]`.

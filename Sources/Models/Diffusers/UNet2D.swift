@@ -12,8 +12,7 @@ struct UNet2D: UNet {
     private let timeEmbedding: EmbeddingLayers
     private let inputConvolution: ConvolutionLayer
     private let blocks: UNetBlocks<Block>
-    private let outputNorm: NormalizationLayer
-    private let outputConvolution: ConvolutionLayer
+    private let outputLayers: OutputLayers
 
     private struct Block: Sendable {
         let resnet: ResnetBlock
@@ -31,7 +30,7 @@ struct UNet2D: UNet {
 
         var layout = ParameterLayout()
         inputConvolution = ConvolutionLayer(
-            &layout, "conv_in", inputs: configuration.imageChannels, outputs: first, kernel: 3, padding: 1)
+            &layout, "conv_in", inputs: configuration.imageChannels, outputs: first, kernel: 3)
         timeEmbedding = EmbeddingLayers(&layout, "time_embedding", inputs: first, outputs: embedding)
         blocks = UNetBlocks(
             &layout, channels: channels, attends: configuration.attends, blocks: configuration.blocks,
@@ -47,10 +46,8 @@ struct UNet2D: UNet {
                         &layout, "\(place.stage).attentions.\(place.index)", channels: width,
                         heads: width / (configuration.headChannels ?? width), groups: groups, epsilon: epsilon) : nil)
         }
-        outputNorm = NormalizationLayer(
-            &layout, "conv_norm_out", channels: first, groups: groups, epsilon: epsilon)
-        outputConvolution = ConvolutionLayer(
-            &layout, "conv_out", inputs: first, outputs: configuration.imageChannels, kernel: 3, padding: 1)
+        outputLayers = OutputLayers(
+            &layout, inputs: first, outputs: configuration.imageChannels, groups: groups, epsilon: epsilon)
         self.layout = layout
     }
 
@@ -69,8 +66,7 @@ struct UNet2D: UNet {
         for stage in blocks.decoderStages {
             blocks.decode(stage: stage, &outputs, weights) { output(of: $0, $1, embedding, weights) }
         }
-        return outputConvolution(
-            outputs.removeLast(), after: outputNorm.arguments(weights, activates: true), weights, as: .float32)
+        return outputLayers(outputs.removeLast(), weights, as: .float32)
     }
 
     private func output(

@@ -65,8 +65,7 @@ package struct UNetBlocks<Block: Sendable>: Sendable {
             let afterDoubling =
                 level == 0
                 ? nil
-                : ConvolutionLayer(
-                    &layout, name + ".upsamplers.0.conv", inputs: current, outputs: current, kernel: 3, padding: 1)
+                : ConvolutionLayer(&layout, name + ".upsamplers.0.conv", inputs: current, outputs: current, kernel: 3)
             decoder.append(Stage(blocks: made, resampling: afterDoubling))
         }
         (self.encoder, self.decoder) = (encoder, decoder)

@@ -42,15 +42,11 @@ package struct SongUNet: UNet {
     package let features: [Feature]
     package let embeddingChannels: Int
 
-    private let filter: ResamplingFilter
     private let frequencies: Frequencies
     private let mapCondition: ConditionMap
     private let map0: LinearLayer
     private let map1: LinearLayer
-    private let inputConvolution: ConvolutionLayer
-    /// The blocks of each level.
-    private let encoder: [[EncoderBlock]]
-    private let decoder: SkipDecoder<SongBlock>
+    private let blocks: EDMBlocks
 
     private enum Frequencies {
         case fixed([Double])
@@ -58,17 +54,10 @@ package struct SongUNet: UNet {
         case drawn(index: Int)
     }
 
-    private struct EncoderBlock {
-        let block: SongBlock
-        /// The pyramid's step to this level. Its result is added to the block's.
-        let pyramid: ConvolutionLayer?
-    }
-
     package init(_ configuration: NetworkConfiguration, _ variant: Variant) {
         var layout = ParameterLayout()
         let channels = configuration.channels
         features = Self.features(resolution: configuration.resolution, channels: configuration.levelChannels)
-        filter = variant.filter
         let noiseChannels = channels * variant.noiseChannelMultiplier
         let embedding = channels * configuration.channelMultiplierEmbedding
         embeddingChannels = embedding
@@ -85,65 +74,17 @@ package struct SongUNet: UNet {
         map0 = LinearLayer(&layout, "model.map_layer0", inputs: noiseChannels, outputs: embedding)
         map1 = LinearLayer(&layout, "model.map_layer1", inputs: embedding, outputs: embedding)
 
-        let (resolution, wrapsColumns) = (configuration.resolution, configuration.wrapsColumns)
-        inputConvolution = ConvolutionLayer(
-            &layout, "model.enc.\(resolution)x\(resolution)_conv", inputs: configuration.imageChannels,
-            outputs: channels, kernel: 3, padding: 1, wrapsColumns: wrapsColumns)
-        func makeBlock(_ layout: inout ParameterLayout, _ place: BlockPlace) -> SongBlock {
-            SongBlock(
-                &layout, place.name, inputs: place.inputs, outputs: place.outputs, embedding: embedding,
-                attends: place.attends, resampling: place.resampling, wrapsColumns: wrapsColumns)
-        }
-        let places = configuration.encoderPlaces(inputs: channels, filter: filter)
-        var pyramidChannels = configuration.imageChannels
-        encoder = places.map { level in
-            level.map { place in
-                let block = makeBlock(&layout, place)
-                guard variant.encoder == .residual, place.resampling != nil else {
-                    return EncoderBlock(block: block, pyramid: nil)
-                }
-                defer { pyramidChannels = place.outputs }
-                // Computed with a margin, for the filter that follows.
-                return EncoderBlock(
-                    block: block,
-                    pyramid: ConvolutionLayer(
-                        &layout, place.name.replacing("_down", with: "_aux_residual"), inputs: pyramidChannels,
-                        outputs: place.outputs, kernel: 3, padding: 1 + variant.filter.reach))
-            }
-        }
-        let blocks = SkipDecoder.blocks(
-            &layout, configuration, skips: [channels] + places.joined().map(\.outputs), filter: filter,
-            attendsOncePerLevel: true, makeBlock: makeBlock)
-        let outputChannels = configuration.levelChannels[0]
-        let prefix = "model.dec.\(resolution)x\(resolution)"
-        let outputNorm = NormalizationLayer(
-            &layout, prefix + "_aux_norm", channels: outputChannels, epsilon: SongBlock.epsilon)
-        let outputConvolution = ConvolutionLayer(
-            &layout, prefix + "_aux_conv", inputs: outputChannels, outputs: configuration.imageChannels, kernel: 3,
-            padding: 1,
-            wrapsColumns: wrapsColumns, startsAtZero: true)
-        decoder = SkipDecoder(entries: blocks, norm: outputNorm, convolution: outputConvolution)
+        blocks = EDMBlocks(
+            &layout, configuration, .song, filter: variant.filter, hasPyramid: variant.encoder == .residual)
         self.layout = layout
     }
 
     package func encode(_ x: Variable, _ embedding: Embedding, levels: Int, _ weights: BoundWeights) -> [Variable] {
-        var stream = inputConvolution(x, weights)
-        var pyramid = x
-        var outputs = [stream]
-        for entry in encoder.prefix(levels).joined() {
-            stream = entry.block(stream, embedding, weights)
-            if let convolution = entry.pyramid {
-                let level = downsampleWithMargin(convolution(pyramid, weights), filter)
-                stream = scale(add(stream, level), by: SongBlock.halfPower)
-                pyramid = stream
-            }
-            outputs.append(stream)
-        }
-        return outputs
+        blocks.encode(x, embedding, levels: levels, weights)
     }
 
     package func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
-        decoder(outputs, embedding, weights)
+        blocks.decode(outputs, embedding, weights)
     }
 
     package func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
@@ -162,57 +103,5 @@ package struct SongUNet: UNet {
             let values = weights[index].value.elements.map { Float(2 * Double.pi) * $0 }
             return noiseWaves(of: conditioning, waves: values.count, order: .sineFirst) { Double($0 * values[$1]) }
         }
-    }
-}
-
-/// norm0, SiLU, (resampling), conv0; plus the embedding; norm1, SiLU, conv1; plus the skip, times √½; then attention
-/// with one head, times √½.
-private struct SongBlock: EmbeddedBlock {
-    /// √½ keeps the variance of a sum of two.
-    static let halfPower = Float(0.5).squareRoot()
-    static let epsilon: Float = 1e-6
-
-    private let norm0: NormalizationLayer
-    private let conv0: ConvolutionLayer
-    private let affine: LinearLayer
-    private let norm1: NormalizationLayer
-    private let conv1: ConvolutionLayer
-    private let skip: ConvolutionLayer?
-    private let resampling: ResolutionChange?
-    private let attention: AttentionBlock?
-
-    init(
-        _ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int, embedding: Int,
-        attends: Bool = false, resampling: ResolutionChange? = nil, wrapsColumns: Bool = false
-    ) {
-        norm0 = NormalizationLayer(&layout, name + ".norm0", channels: inputs, epsilon: Self.epsilon)
-        conv0 = ConvolutionLayer(
-            &layout, name + ".conv0", inputs: inputs, outputs: outputs, kernel: 3, padding: 1,
-            wrapsColumns: wrapsColumns)
-        affine = LinearLayer(&layout, name + ".affine", inputs: embedding, outputs: outputs)
-        norm1 = NormalizationLayer(&layout, name + ".norm1", channels: outputs, epsilon: Self.epsilon)
-        conv1 = ConvolutionLayer(
-            &layout, name + ".conv1", inputs: outputs, outputs: outputs, kernel: 3, padding: 1,
-            wrapsColumns: wrapsColumns, startsAtZero: true)
-        // A block that resamples projects its skip even between equal channels.
-        skip =
-            inputs == outputs && resampling == nil
-            ? nil : ConvolutionLayer(&layout, name + ".skip", inputs: inputs, outputs: outputs, kernel: 1, padding: 0)
-        self.resampling = resampling
-        attention =
-            attends ? AttentionBlock(&layout, name, channels: outputs, heads: 1, epsilon: Self.epsilon) : nil
-    }
-
-    /// Shapes: x `[N, H, W, inputs]`, embedding `[N, E]`; result `[N, H', W', outputs]`.
-    func callAsFunction(_ x: Variable, _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
-        let h = addToPixels(
-            conv0(x, after: norm0.arguments(weights, activates: true), resampling: resampling, weights),
-            affine(embedding.vector, weights))
-        let straight = resampling.map { resample(x, $0) } ?? x
-        let residual = skip.map { $0(straight, weights) } ?? straight
-        let sum = scale(
-            conv1(h, after: norm1.arguments(weights, activates: true), weights, adding: residual), by: Self.halfPower)
-        guard let attention else { return sum }
-        return scale(attention(sum, weights), by: Self.halfPower)
     }
 }

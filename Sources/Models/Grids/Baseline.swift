@@ -1,6 +1,8 @@
 import DMDDiffusion
+import DMDFiles
 package import DMDKernels
 import DMDTensors
+import Foundation
 
 /// A first guess of an example from the maps among its conditions, such as a coarse version or the state before. Each channel is a
 /// multiple of one interpolated map, plus a number.
@@ -73,7 +75,8 @@ extension NetworkConfiguration {
             return Term(
                 sizes: map.sizes, strides: map.steps, first: map.offset, factor: channel.factor, offset: channel.offset)
         }
-        return sortedJSON(Whole(grid: shape.gridSizes, channelsLast: shape.channelPlaces[0][1] > 1, channels: terms))
+        return JSONEncoder.sorted().text(
+            of: Whole(grid: shape.gridSizes, channelsLast: shape.channelPlaces[0][1] > 1, channels: terms))
     }
 
     var denoiserBaseline: Denoiser.Baseline? {

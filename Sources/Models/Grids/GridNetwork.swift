@@ -61,16 +61,16 @@ struct GridNetwork: Backbone {
             let channels = level.channels
             mix =
                 level.lattice.isPlane
-                ? ConvolutionLayer(&layout, name + ".mix", inputs: channels, outputs: channels, kernel: 3, padding: 1)
+                ? ConvolutionLayer(&layout, name + ".mix", inputs: channels, outputs: channels, kernel: 3)
                 : ConvolutionLayer(
-                    &layout, name + ".mix", inputs: level.tapCount * channels, outputs: channels, kernel: 1, padding: 0,
+                    &layout, name + ".mix", inputs: level.tapCount * channels, outputs: channels, kernel: 1,
                     isMatrix: true)
             modulation = LinearLayer(
                 &layout, name + ".affine", inputs: embedding, outputs: 2 * channels, initializer: .zeros)
             norm = NormalizationLayer(&layout, name + ".norm", channels: channels, groups: 1)
             output = ConvolutionLayer(
-                &layout, name + ".output", inputs: channels, outputs: channels, kernel: 1, padding: 0,
-                startsAtZero: true, isMatrix: true)
+                &layout, name + ".output", inputs: channels, outputs: channels, kernel: 1, startsAtZero: true,
+                isMatrix: true)
         }
 
         func callAsFunction(_ x: Variable, _ level: Level, _ embedding: Variable, _ weights: BoundWeights) -> Variable {
@@ -119,11 +119,7 @@ struct GridNetwork: Backbone {
         embedded.numberCount = maps?.otherPlaces.count ?? configuration.numberCount
         map = EmbeddingMap(&layout, embedded)
         let (embedding, first) = (map.channels, levels[0].channels)
-        captions =
-            configuration.textChannels == 0
-            ? nil
-            : CaptionEncoder(
-                &layout, channels: configuration.textChannels, mostWords: configuration.textWords, embedding: embedding)
+        captions = CaptionEncoder(&layout, configuration, embedding: embedding)
         positions = layout.add("model.positions", [grid.tokenCount, first], .zeros)
         input = LinearLayer(&layout, "model.input", inputs: grid.readCount, outputs: first)
         func blocks(_ name: String, _ level: Level) -> [Block] {
@@ -215,7 +211,8 @@ struct GridFamily: NetworkFamily {
         let patchFaults = configuration.patchFaults(mostTokens: Self.mostCells)
         if patchFaults.isEmpty, PatchGrid(configuration).leadingCount > 0 {
             faults.append(
-                NetworkFault("network.type", "grid does not go with a data.transform of showers; use mlp or dit"))
+                NetworkFault("network.type", "grid does not go with a data.transform that adds numbers; use mlp or dit")
+            )
         }
         return faults + patchFaults
     }

@@ -1,4 +1,5 @@
 package import DMDDiffusion
+import DMDFiles
 
 /// The observables that any example has, by its shape alone. Those of a row are its numbers. Those of a series, a map or a
 /// volume are the ``StructureFunctions`` of each channel, and the correlations between channels.

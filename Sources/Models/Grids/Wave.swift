@@ -1,4 +1,5 @@
 package import DMDDiffusion
+import DMDFiles
 import DMDKernels
 import Foundation
 

@@ -125,10 +125,6 @@ package struct ClosedFormBackbone: ClosedForm {
             imageShape: imageShape)
     }
 
-    private init(mixture: GaussianMixture, sigmaData: Double) {
-        (self.mixture, self.sigmaData) = (mixture, sigmaData)
-    }
-
     package func output(_ x: Tensor, noiseLevels: [Float]) -> Tensor {
         let count = mixture.dimensions
         let result = Tensor(uninitialized: x.shape)

@@ -35,13 +35,13 @@ struct RingNetwork: Backbone {
 
         init(_ layout: inout ParameterLayout, _ name: String, channels: Int, embedding: Int) {
             mix = ConvolutionLayer(
-                &layout, name + ".mix", inputs: channels, outputs: channels, kernel: 3, padding: 1, wrapsColumns: true)
+                &layout, name + ".mix", inputs: channels, outputs: channels, kernel: 3, wrapsColumns: true)
             modulation = LinearLayer(
                 &layout, name + ".affine", inputs: embedding + channels, outputs: 2 * channels, initializer: .zeros)
             norm = NormalizationLayer(&layout, name + ".norm", channels: channels, groups: 1)
             output = ConvolutionLayer(
-                &layout, name + ".output", inputs: channels, outputs: channels, kernel: 1, padding: 0,
-                startsAtZero: true, isMatrix: true)
+                &layout, name + ".output", inputs: channels, outputs: channels, kernel: 1, startsAtZero: true,
+                isMatrix: true)
         }
 
         /// Shapes: x `[N, layers, angles, C]`, embedding `[N layers, 1, 1, E]`.

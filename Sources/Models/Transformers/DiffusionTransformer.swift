@@ -30,9 +30,7 @@ struct DiffusionTransformer: Backbone {
 
     init(_ configuration: NetworkConfiguration) {
         var layout = ParameterLayout()
-        let (grid, channels, textChannels) = (
-            PatchGrid(configuration), configuration.channels, configuration.textChannels
-        )
+        let (grid, channels) = (PatchGrid(configuration), configuration.channels)
         (self.channels, tokenCount) = (channels, grid.tokenCount)
         timeScale = configuration.slowWaveScale
         patches = Selection(grid.readPlaces, of: grid.valueCount)
@@ -43,10 +41,7 @@ struct DiffusionTransformer: Backbone {
         }
         map = EmbeddingMap(&layout, configuration)
         let embedding = map.channels
-        captions =
-            textChannels == 0
-            ? nil
-            : CaptionEncoder(&layout, channels: textChannels, mostWords: configuration.textWords, embedding: embedding)
+        captions = CaptionEncoder(&layout, configuration, embedding: embedding)
         input = LinearLayer(&layout, "model.input", inputs: grid.readCount, outputs: channels)
         positions = layout.add("model.positions", [grid.tokenCount, channels], .normal(deviation: 0.1))
         let parts = VectorParts(ModulatedBlock.vectorCount, channels: channels)
@@ -56,7 +51,7 @@ struct DiffusionTransformer: Backbone {
                 ModulationLayer(&layout, name + ".norm1.linear", embedding: embedding, parts),
                 ModulatedBlock(
                     &layout, name, channels: channels, heads: channels / Self.channelsPerHead,
-                    textChannels: textChannels)
+                    textChannels: configuration.textChannels)
             )
         }
         lastModulation = ModulationLayer(
@@ -92,8 +87,7 @@ struct DiffusionTransformer: Backbone {
         }
         let found = wanted.compactMap { states[$0.name] }
         guard wantsOutput else { return found }
-        let vectors = lastModulation(embedding.vector, weights)
-        let last = modulatedNormalization(tokens, shift: vectors[0], scale: vectors[1], epsilon: ModulatedBlock.epsilon)
+        let last = modulated(tokens, lastModulation(embedding.vector, weights))
         func written(_ layer: LinearLayer) -> Variable {
             reshape(convert(values(layer(last, weights)), to: .float32), x.shape)
         }

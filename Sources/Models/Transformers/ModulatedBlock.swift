@@ -41,11 +41,15 @@ package struct ModulatedBlock: Sendable {
     package func callAsFunction(
         _ x: Variable, _ vectors: [Variable], text: Variable? = nil, textLengths: Tensor? = nil, _ weights: BoundWeights
     ) -> Variable {
-        let first = modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: Self.epsilon)
-        var x = add(x, selfAttention(first, weights, adding: nil), gate: vectors[2])
+        var x = add(x, selfAttention(modulated(x, vectors), weights, adding: nil), gate: vectors[2])
         if let textAttention, let text { x = textAttention(x, to: text, lengths: textLengths, weights, adding: x) }
         return mlp(x, vectors, weights)
     }
+}
+
+/// norm(x) (1 + scale) + shift. `vectors` begin with shift and scale.
+package func modulated(_ x: Variable, _ vectors: [Variable]) -> Variable {
+    modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: ModulatedBlock.epsilon)
 }
 
 /// The second half of a ``ModulatedBlock``.

@@ -164,19 +164,16 @@ private struct Block {
     init(_ layout: inout ParameterLayout, _ name: String, width: Int, in file: SafetensorsFile) {
         if file.entries[name + ".pool.0.weight"] != nil {
             branch = Branch(
-                widening: ConvolutionLayer(
-                    &layout, name + ".pool.0", inputs: width, outputs: 4 * width, kernel: 1, padding: 0),
+                widening: ConvolutionLayer(&layout, name + ".pool.0", inputs: width, outputs: 4 * width, kernel: 1),
                 normalization: NormalizationLayer(&layout, name + ".pool.1", channels: 4 * width, groups: 4),
-                narrowing: ConvolutionLayer(
-                    &layout, name + ".pool.3", inputs: 4 * width, outputs: width, kernel: 1, padding: 0))
+                narrowing: ConvolutionLayer(&layout, name + ".pool.3", inputs: 4 * width, outputs: width, kernel: 1))
         } else {
             branch = nil
         }
         var convolutions: [ConvolutionLayer] = []
         for number in [0, 2, 4] {
             convolutions.append(
-                ConvolutionLayer(
-                    &layout, "\(name).conv.\(number)", inputs: width, outputs: width, kernel: 3, padding: 1))
+                ConvolutionLayer(&layout, "\(name).conv.\(number)", inputs: width, outputs: width, kernel: 3))
         }
         self.convolutions = convolutions
     }

@@ -9,23 +9,23 @@ package struct VariationalAutoencoder: Sendable {
     package let layout: ParameterLayout
     private let pixelsPerLatent: Int
     private let scalingFactor: Float, shiftFactor: Float
-    private let encoder: Encoder
+    private let encoder: Coder
     private let outputMoments: ConvolutionLayer?
     private let inputLatents: ConvolutionLayer?
-    private let decoder: Decoder
+    private let decoder: Coder
 
     package init(_ configuration: AutoencoderConfiguration) {
         pixelsPerLatent = configuration.pixelsPerLatent
         (scalingFactor, shiftFactor) = (Float(configuration.scalingFactor), Float(configuration.shiftFactor))
         let latents = configuration.latentChannels
         var layout = ParameterLayout()
-        encoder = Encoder(&layout, configuration)
+        encoder = Coder(&layout, configuration, encodes: true)
         func pointwise(_ name: String, _ channels: Int) -> ConvolutionLayer {
-            ConvolutionLayer(&layout, name, inputs: channels, outputs: channels, kernel: 1, padding: 0)
+            ConvolutionLayer(&layout, name, inputs: channels, outputs: channels, kernel: 1)
         }
         outputMoments = configuration.hasQuantConvolution ? pointwise("quant_conv", 2 * latents) : nil
         inputLatents = configuration.hasPostQuantConvolution ? pointwise("post_quant_conv", latents) : nil
-        decoder = Decoder(&layout, configuration)
+        decoder = Coder(&layout, configuration, encodes: false)
         self.layout = layout
     }
 
@@ -70,7 +70,7 @@ package struct VariationalAutoencoder: Sendable {
     package func images(_ latents: Variable, _ weights: BoundWeights) -> Variable {
         weights.compute("decoder", [latents]) { latents, weights in
             let read = convert(latents[0], to: weights.precision)
-            return [decoder(inputLatents?(read, weights) ?? read, weights)]
+            return [decoder(inputLatents?(read, weights) ?? read, weights, as: .float32)]
         }[0]
     }
 }
@@ -91,139 +91,85 @@ extension VariationalAutoencoder {
     }
 }
 
-/// Levels with residual blocks, each at half the resolution of the one before.
-private struct Encoder: Sendable {
-    private let input: ConvolutionLayer
-    private let levels: [(blocks: [ResnetBlock], halving: ConvolutionLayer?)]
-    private let middle: MiddleBlocks
+/// One half of the autoencoder. The encoder has levels with residual blocks, each at half the resolution of the one before, and
+/// then a middle. The decoder has the same in reverse order, with one more block in each level.
+private struct Coder: Sendable {
+    private enum Layer {
+        case convolution(ConvolutionLayer)
+        case block(ResnetBlock)
+        case attention(PixelAttention)
+        /// Twice the resolution.
+        case doubling
+    }
+
+    private let layers: [Layer]
     private let output: OutputLayers
 
-    init(_ layout: inout ParameterLayout, _ configuration: AutoencoderConfiguration) {
-        var current = configuration.channels[0]
-        input = ConvolutionLayer(&layout, "encoder.conv_in", inputs: 3, outputs: current, kernel: 3, padding: 1)
-        var levels: [(blocks: [ResnetBlock], halving: ConvolutionLayer?)] = []
-        for (index, channels) in configuration.channels.enumerated() {
-            let name = "encoder.down_blocks.\(index)"
-            let blocks = ResnetBlock.row(
-                &layout, name, count: configuration.blocks, inputs: current, outputs: channels,
-                groups: configuration.normGroups)
-            current = channels
-            let isLast = index == configuration.channels.count - 1
-            let halving =
-                isLast
-                ? nil
-                : ConvolutionLayer(
-                    &layout, name + ".downsamplers.0.conv", inputs: channels, outputs: channels, kernel: 3, stride: 2,
-                    padding: 0, endPadding: 1)
-            levels.append((blocks, halving))
+    init(_ layout: inout ParameterLayout, _ configuration: AutoencoderConfiguration, encodes: Bool) {
+        // The epsilon of all norms here; most in the U-Net have 1e-5.
+        let epsilon: Float = 1e-6
+        let (latents, groups) = (configuration.latentChannels, configuration.normGroups)
+        let (prefix, inputs, outputs) = encodes ? ("encoder.", 3, 2 * latents) : ("decoder.", latents, 3)
+        let levels = encodes ? configuration.channels : Array(configuration.channels.reversed())
+        var current = levels[0]
+        var layers: [Layer] = []
+        func addConvolution(_ name: String, inputs: Int, halves: Bool = false) {
+            let convolution = ConvolutionLayer(
+                &layout, prefix + name, inputs: inputs, outputs: current, kernel: 3, stride: halves ? 2 : 1,
+                padding: halves ? 0 : nil, endPadding: halves ? 1 : nil)
+            layers.append(.convolution(convolution))
         }
-        self.levels = levels
-        middle = MiddleBlocks(&layout, "encoder", channels: current, groups: configuration.normGroups)
+        func addBlocks(_ name: String, count: Int, channels: Int) {
+            for index in 0..<count {
+                let block = ResnetBlock(
+                    &layout, "\(prefix)\(name).resnets.\(index)", inputs: current, outputs: channels, embedding: nil,
+                    groups: groups, epsilon: epsilon)
+                layers.append(.block(block))
+                current = channels
+            }
+        }
+        /// A residual block, attention of the pixels to each other, and another residual block.
+        func addMiddle() {
+            addBlocks("mid_block", count: 2, channels: current)
+            let attention = PixelAttention(
+                &layout, prefix + "mid_block.attentions.0", channels: current, heads: 1, groups: groups,
+                epsilon: epsilon)
+            layers.insert(.attention(attention), at: layers.count - 1)
+        }
+
+        addConvolution("conv_in", inputs: inputs)
+        if encodes {
+            for (index, channels) in levels.enumerated() {
+                addBlocks("down_blocks.\(index)", count: configuration.blocks, channels: channels)
+                if index == levels.count - 1 { break }
+                addConvolution("down_blocks.\(index).downsamplers.0.conv", inputs: channels, halves: true)
+            }
+            addMiddle()
+        } else {
+            addMiddle()
+            for (index, channels) in levels.enumerated() {
+                addBlocks("up_blocks.\(index)", count: configuration.blocks + 1, channels: channels)
+                if index == levels.count - 1 { break }
+                layers.append(.doubling)
+                addConvolution("up_blocks.\(index).upsamplers.0.conv", inputs: channels)
+            }
+        }
+        self.layers = layers
         output = OutputLayers(
-            &layout, "encoder", inputs: current, outputs: 2 * configuration.latentChannels,
-            groups: configuration.normGroups)
+            &layout, prefix: prefix, inputs: current, outputs: outputs, groups: groups, epsilon: epsilon)
     }
 
-    func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
-        var x = input(x, weights)
-        for (blocks, halving) in levels {
-            for block in blocks { x = block(x, weights) }
-            if let halving { x = halving(x, weights) }
-        }
-        return output(middle(x, weights), weights)
-    }
-}
-
-/// The same in reverse order, with one more block in each level.
-private struct Decoder: Sendable {
-    private let input: ConvolutionLayer
-    private let middle: MiddleBlocks
-    private let levels: [(blocks: [ResnetBlock], afterDoubling: ConvolutionLayer?)]
-    private let output: OutputLayers
-
-    init(_ layout: inout ParameterLayout, _ configuration: AutoencoderConfiguration) {
-        var current = configuration.channels[configuration.channels.count - 1]
-        input = ConvolutionLayer(
-            &layout, "decoder.conv_in", inputs: configuration.latentChannels, outputs: current, kernel: 3, padding: 1)
-        middle = MiddleBlocks(&layout, "decoder", channels: current, groups: configuration.normGroups)
-        var levels: [(blocks: [ResnetBlock], afterDoubling: ConvolutionLayer?)] = []
-        for (index, channels) in configuration.channels.reversed().enumerated() {
-            let name = "decoder.up_blocks.\(index)"
-            let blocks = ResnetBlock.row(
-                &layout, name, count: configuration.blocks + 1, inputs: current, outputs: channels,
-                groups: configuration.normGroups)
-            current = channels
-            let isLast = index == configuration.channels.count - 1
-            let convolution =
-                isLast
-                ? nil
-                : ConvolutionLayer(
-                    &layout, name + ".upsamplers.0.conv", inputs: channels, outputs: channels, kernel: 3, padding: 1)
-            levels.append((blocks, convolution))
-        }
-        self.levels = levels
-        output = OutputLayers(&layout, "decoder", inputs: current, outputs: 3, groups: configuration.normGroups)
-    }
-
-    func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
-        var x = middle(input(x, weights), weights)
-        for (blocks, afterDoubling) in levels {
-            for block in blocks { x = block(x, weights) }
-            if let afterDoubling { x = afterDoubling(resample(x, .up(.box)), weights) }
-        }
-        return output(x, weights, as: .float32)
-    }
-}
-
-/// A residual block, attention of the pixels to each other, and another residual block.
-private struct MiddleBlocks: Sendable {
-    private let blocks: [ResnetBlock]
-    private let attention: PixelAttention
-
-    init(_ layout: inout ParameterLayout, _ coder: String, channels: Int, groups: Int) {
-        let name = coder + ".mid_block"
-        blocks = ResnetBlock.row(&layout, name, count: 2, inputs: channels, outputs: channels, groups: groups)
-        attention = PixelAttention(
-            &layout, name + ".attentions.0", channels: channels, heads: 1, groups: groups, epsilon: normEpsilon)
-    }
-
-    /// Shapes: x and the result `[N, H, W, channels]`.
-    func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
-        blocks[1](attention(blocks[0](x, weights), weights), weights)
-    }
-}
-
-/// Group normalisation, SiLU and a convolution.
-private struct OutputLayers: Sendable {
-    private let norm: NormalizationLayer
-    private let convolution: ConvolutionLayer
-
-    init(_ layout: inout ParameterLayout, _ coder: String, inputs: Int, outputs: Int, groups: Int) {
-        norm = NormalizationLayer(
-            &layout, coder + ".conv_norm_out", channels: inputs, groups: groups, epsilon: normEpsilon)
-        convolution = ConvolutionLayer(
-            &layout, coder + ".conv_out", inputs: inputs, outputs: outputs, kernel: 3, padding: 1)
-    }
-
-    /// Shapes: x `[N, H, W, inputs]`, result `[N, H, W, outputs]`, by default of the type of x.
     func callAsFunction(_ x: Variable, _ weights: BoundWeights, as type: DMDKernels.ElementType? = nil) -> Variable {
-        convolution(x, after: norm.arguments(weights, activates: true), weights, as: type)
-    }
-}
-
-/// The epsilon of all norms here; most in the U-Net have 1e-5.
-private let normEpsilon: Float = 1e-6
-
-extension ResnetBlock {
-    /// Blocks without embedding, one after the other.
-    fileprivate static func row(
-        _ layout: inout ParameterLayout, _ name: String, count: Int, inputs: Int, outputs: Int, groups: Int
-    ) -> [ResnetBlock] {
-        (0..<count).map {
-            ResnetBlock(
-                &layout, "\(name).resnets.\($0)", inputs: $0 == 0 ? inputs : outputs, outputs: outputs, embedding: nil,
-                groups: groups, epsilon: normEpsilon)
+        var x = x
+        for layer in layers {
+            switch layer {
+            case .convolution(let convolution): x = convolution(x, weights)
+            case .block(let block): x = block(x, weights)
+            case .attention(let attention): x = attention(x, weights)
+            case .doubling: x = resample(x, .up(.box))
+            }
         }
+        return output(x, weights, as: type)
     }
 }
 

@@ -56,7 +56,6 @@ struct DiTTransformer: LatentTransformer {
 
     func end(_ x: Variable, _ vector: Variable, _ weights: BoundWeights) -> Variable {
         let vectors = lastModulation(embeddings(0, of: vector).asToken, weights)
-        return output(
-            modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: ModulatedBlock.epsilon), weights)
+        return output(modulated(x, vectors), weights)
     }
 }

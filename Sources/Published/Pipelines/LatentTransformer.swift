@@ -173,10 +173,10 @@ struct TransformerShape: Sendable {
     /// The numbers that a token writes.
     var writtenCount: Int { Self.patch * Self.patch * outputChannels }
 
-    func latents(_ autoencoder: AutoencoderConfiguration, largestSide: Int? = nil) -> LatentShape {
+    func latents(_ autoencoder: AutoencoderConfiguration, largestSide: Int = .max) -> LatentShape {
         LatentShape(
             side: trainedResolution, channels: latentChannels, pixelsPerLatent: autoencoder.pixelsPerLatent,
-            unit: Self.patch, largestSide: largestSide)
+            unit: Self.patch, positionSide: largestSide)
     }
 }
 

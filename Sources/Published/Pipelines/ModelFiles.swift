@@ -1,18 +1,10 @@
 package import DMDFiles
-import Foundation
 
 /// The files of a model's folder, as diffusers writes it. It has a folder for each part, such as `unet` or `vae`.
 package struct ModelFiles: Sendable, Equatable {
     package let path: String
 
     package init(path: String) { self.path = path }
-
-    /// True if the path is a folder of this format, even if the model is not supported or files are missing.
-    static func exist(at path: String) -> Bool {
-        ["model_index.json", "unet", "transformer"].contains {
-            FileManager.default.fileExists(atPath: "\(path)/\($0)")
-        }
-    }
 
     /// True if there is a folder for the part.
     func has(_ part: String) -> Bool { DurableFolder.isFolder("\(path)/\(part)") }

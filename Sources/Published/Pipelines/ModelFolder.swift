@@ -64,7 +64,9 @@ package struct ModelFolder: Sendable {
     }
 
     /// True if the path is a folder of this format, even if the model is not supported or files are missing.
-    package static func exists(_ path: String) -> Bool { ModelFiles.exist(at: path) }
+    package static func exists(_ path: String) -> Bool {
+        ["model_index.json", "unet", "transformer"].contains { FileManager.default.fileExists(atPath: "\(path)/\($0)") }
+    }
 
     /// The sides of pictures, in pixels: usually this, and always a multiple of `pictureUnit`.
     package var pictureSide: Int { resolution * pipeline.latents.pixelsPerLatent }

@@ -102,14 +102,9 @@ package struct LatentShape: Sendable, Equatable {
     /// The denoiser can only read sides that are multiples of this.
     package let unit: Int
     /// The longest side that the denoiser has positions for.
-    private let positionSide: Int
+    var positionSide = Int.max
     /// True if diffusers cannot run a student of another side.
     var studentsKeepSide = false
-
-    package init(side: Int, channels: Int, pixelsPerLatent: Int, unit: Int, largestSide: Int? = nil) {
-        (self.side, self.channels, self.pixelsPerLatent, self.unit) = (side, channels, pixelsPerLatent, unit)
-        positionSide = largestSide ?? .max
-    }
 
     /// The longest side for a denoiser that was trained at `side`. It is limited, since somebody may give pixels for latents
     /// by mistake.

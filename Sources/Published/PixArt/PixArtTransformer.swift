@@ -69,7 +69,6 @@ struct PixArtTransformer: LatentTransformer {
 
     func end(_ x: Variable, _ vector: Variable, _ weights: BoundWeights) -> Variable {
         let vectors = two(eachSample(weights[lastTable], count: x.shape[0])).map { add($0, vector) }
-        return output(
-            modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: ModulatedBlock.epsilon), weights)
+        return output(modulated(x, vectors), weights)
     }
 }

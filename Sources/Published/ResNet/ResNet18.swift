@@ -21,8 +21,7 @@ package struct ResNet18 {
         var layout = ParameterLayout()
         func layer(_ name: String, _ inputs: Int, _ outputs: Int, kernel: Int = 3, stride: Int = 1) -> ConvolutionLayer
         {
-            ConvolutionLayer(
-                &layout, name, inputs: inputs, outputs: outputs, kernel: kernel, stride: stride, padding: kernel / 2)
+            ConvolutionLayer(&layout, name, inputs: inputs, outputs: outputs, kernel: kernel, stride: stride)
         }
         stem = layer("conv1", 3, Self.widths[0], kernel: 7, stride: 2)
         stages = Self.widths.enumerated().map { stage, width in

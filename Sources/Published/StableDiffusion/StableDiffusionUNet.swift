@@ -17,8 +17,7 @@ package struct StableDiffusionUNet: UNet {
     private let addedEmbedding: EmbeddingLayers?
     private let inputConvolution: ConvolutionLayer
     private let blocks: UNetBlocks<Block>
-    private let outputNorm: NormalizationLayer
-    private let outputConvolution: ConvolutionLayer
+    private let outputLayers: OutputLayers
 
     /// With `recomputesBlocks`, the backward pass computes each block again, and keeps only what lies between them.
     /// This saves most of the memory, and takes a third more time. `resolution` is the side length of the latents that
@@ -40,16 +39,15 @@ package struct StableDiffusionUNet: UNet {
                 outputs: embedding)
         }
         inputConvolution = ConvolutionLayer(
-            &layout, "conv_in", inputs: configuration.latentChannels, outputs: first, kernel: 3, padding: 1)
+            &layout, "conv_in", inputs: configuration.latentChannels, outputs: first, kernel: 3)
 
         blocks = UNetBlocks(
             &layout, channels: levels.map(\.channels), attends: levels.map(\.hasAttention),
             blocks: configuration.blocks
         ) { Block(&$0, $1, embedding: embedding, configuration) }
-        outputNorm = NormalizationLayer(
-            &layout, "conv_norm_out", channels: first, groups: configuration.normGroups)
-        outputConvolution = ConvolutionLayer(
-            &layout, "conv_out", inputs: first, outputs: configuration.latentChannels, kernel: 3, padding: 1)
+        outputLayers = OutputLayers(
+            &layout, inputs: first, outputs: configuration.latentChannels, groups: configuration.normGroups,
+            epsilon: 1e-5)
         self.layout = layout
     }
 
@@ -131,8 +129,7 @@ package struct StableDiffusionUNet: UNet {
 
     func decode(_ outputs: consuming [Variable], _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
         for stage in blocks.decoderStages { decode(stage: stage, &outputs, embedding, weights) }
-        return outputConvolution(
-            outputs.removeLast(), after: outputNorm.arguments(weights, activates: true), weights, as: .float32)
+        return outputLayers(outputs.removeLast(), weights, as: .float32)
     }
 
     /// Computes a stage of the decoder; 0 is the coarsest. Its output takes the place of those that it reads.
@@ -185,16 +182,14 @@ struct SpatialTransformer: Sendable {
     ) {
         norm = NormalizationLayer(&layout, name + ".norm", channels: channels, groups: groups, epsilon: 1e-6)
         input = ConvolutionLayer(
-            &layout, name + ".proj_in", inputs: channels, outputs: channels, kernel: 1, padding: 0,
-            isMatrix: hasMatrices)
+            &layout, name + ".proj_in", inputs: channels, outputs: channels, kernel: 1, isMatrix: hasMatrices)
         self.blocks = (0..<blocks).map {
             TransformerBlock(
                 &layout, "\(name).transformer_blocks.\($0)", channels: channels, heads: heads,
                 textChannels: textChannels)
         }
         output = ConvolutionLayer(
-            &layout, name + ".proj_out", inputs: channels, outputs: channels, kernel: 1, padding: 0,
-            isMatrix: hasMatrices)
+            &layout, name + ".proj_out", inputs: channels, outputs: channels, kernel: 1, isMatrix: hasMatrices)
     }
 
     /// Shapes: x and the result `[N, H, W, channels]`, text `[N, T, textChannels]`, of one type.

@@ -72,13 +72,9 @@ struct StableDiffusion3Transformer: LatentTransformer {
     }
 
     func end(_ x: Variable, _ vector: Variable, _ weights: BoundWeights) -> Variable {
+        // Where a modulation has only shift and scale, it stores them the other way round.
         output(modulated(x, lastModulation(vector.asToken, weights).reversed()), weights)
     }
-}
-
-/// `vectors` begin with shift and scale. Where a modulation has only these two, it stores them the other way round.
-private func modulated(_ x: Variable, _ vectors: [Variable]) -> Variable {
-    modulatedNormalization(x, shift: vectors[0], scale: vectors[1], epsilon: ModulatedBlock.epsilon)
 }
 
 /// Image and text each have the layers of a ``ModulatedBlock``, and attend to the tokens of both. The last block makes no new

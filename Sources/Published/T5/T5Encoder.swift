@@ -73,10 +73,7 @@ struct T5Encoder: Sendable {
     func callAsFunction(_ texts: [[Int]], _ weights: NetworkWeights) -> [[Float]] {
         let weights = BoundWeights.frozen(weights)
         let (ids, width) = (Array(texts.joined()), configuration.width)
-        var ranges: [Range<Int>] = []
-        for text in texts {
-            ranges.append((ranges.last?.upperBound ?? 0)..<(ranges.last?.upperBound ?? 0) + text.count)
-        }
+        let ranges = texts.map(\.count).consecutiveRanges
         let bias = weights[biasTable].value.elements
         var x = reshape(rowSums(weights[tokens], ids.map { [$0] }), Shape(1, ids.count, width))
         for layer in layers {

@@ -97,14 +97,7 @@ package struct RunFolder: Sendable {
         kill(process, 0) == 0 ? ProcessIdentity(pid: process) != nil : errno == EPERM
     }
 
-    private var isLocked: Bool {
-        do {
-            try RunLock.checkIsFree(path: layout.lock)
-            return false
-        } catch {
-            return true
-        }
-    }
+    private var isLocked: Bool { (try? RunLock.checkIsFree(path: layout.lock)) == nil }
 }
 
 extension RunFolder {

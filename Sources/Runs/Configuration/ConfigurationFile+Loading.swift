@@ -215,7 +215,7 @@ package struct ConfigurationFault: Sendable, Equatable, CustomStringConvertible 
 }
 
 /// Why no configuration was loaded.
-package enum ConfigurationError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum ConfigurationError: ErrorWithExitStatus, Equatable {
     /// The file is missing or cannot be read.
     case unreadable(path: String, reason: String)
     /// The file and the overrides were read, but they have faults. The list has all of them, at least one.

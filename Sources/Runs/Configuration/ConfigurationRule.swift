@@ -1,3 +1,5 @@
+import DMDCoordination
+
 /// A condition on one value, whatever the other values are.
 package struct ConfigurationRule<Value: Sendable>: Sendable {
     /// The condition as the manual shows it: "at least 1". Empty if every value of the type is valid.
@@ -104,10 +106,7 @@ extension ConfigurationRule where Value == String {
     /// A name becomes part of a path and of one line of output.
     package static var name: Self {
         Self("letters, digits, - _ and .") { name in
-            let isAllowed = name.unicodeScalars.allSatisfy {
-                $0.isASCII && ($0.properties.isAlphabetic || "0123456789_.-".unicodeScalars.contains($0))
-            }
-            return name.isEmpty || name.hasPrefix(".") || !isAllowed
+            name.hasPrefix(".") || !name.isPlainWord()
                 ? "\(name.yaml) is not a name of letters, digits, '-', '_' and '.'" : nil
         }
     }

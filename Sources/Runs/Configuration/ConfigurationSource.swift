@@ -25,7 +25,7 @@ struct ConfigurationSource {
     init(yaml: String, fileName: String, overrides: [String]) {
         self.fileName = fileName
         readFile(yaml)
-        folderInFile = entries.first { $0.key == "run.folder" }.flatMap { String(node: $0.entry.node) }
+        folderInFile = value("run.folder")
         for override in overrides { readOverride(override) }
     }
 
@@ -41,20 +41,15 @@ struct ConfigurationSource {
         }
         guard let root, !root.isEmpty else { return }
         guard let sections = root.mapping else {
-            faults.append(
-                fault(
-                    at: root, key: "",
-                    "the file has no sections; begin with \"run: {name: digits}\", or, if it holds data, add --minutes 10"
-                ))
-            return
+            return addFault(
+                at: root, key: "",
+                "the file has no sections; begin with \"run: {name: digits}\", or, if it holds data, add --minutes 10")
         }
         for (sectionNode, content) in sections {
             let section = sectionNode.scalar?.string ?? "?"
             if content.isEmpty { continue }
             guard let keys = content.mapping else {
-                faults.append(
-                    fault(
-                        at: sectionNode, key: section, "is a section; put its keys below it, indented: \"key: value\""))
+                addFault(at: sectionNode, key: section, "is a section; put its keys below it, indented: \"key: value\"")
                 continue
             }
             for (keyNode, value) in keys {
@@ -81,15 +76,13 @@ struct ConfigurationSource {
     }
 
     /// The version of the defaults for keys that are not given; nil if the file was written by hand and names none.
-    var defaultsVersion: Int? {
-        let named = entries.first { $0.key == DefaultsVersion.key }.flatMap { Int(node: $0.entry.node) }
-        return DefaultsVersion.of(Set(entries.map(\.key)), named: named)
-    }
+    var defaultsVersion: Int? { DefaultsVersion.of(Set(entries.map(\.key)), named: value(DefaultsVersion.key)) }
 
     /// The run folder.
-    var folder: String {
-        func text(_ key: String) -> String? { entries.first { $0.key == key }.flatMap { String(node: $0.entry.node) } }
-        return text("run.folder") ?? RunIdentity.defaultFolder(name: text("run.name") ?? "")
+    var folder: String { value("run.folder") ?? RunIdentity.defaultFolder(name: value("run.name") ?? "") }
+
+    private func value<Value: ConfigurationValue>(_ key: String) -> Value? {
+        entries.first { $0.key == key }.flatMap { Value(node: $0.entry.node) }
     }
 
     /// The place where the value of a key was given; the file for a default.
@@ -97,8 +90,8 @@ struct ConfigurationSource {
 
     private func location(of node: Node) -> String { node.mark.map { "\(fileName):\($0.line)" } ?? fileName }
 
-    private func fault(at node: Node, key: String, _ problem: String) -> ConfigurationFault {
-        ConfigurationFault(location: location(of: node), key: key, problem: problem)
+    private mutating func addFault(at node: Node, key: String, _ problem: String) {
+        faults.append(ConfigurationFault(location: location(of: node), key: key, problem: problem))
     }
 
     private static func fault(of error: any Error, fileName: String) -> ConfigurationFault {
@@ -122,8 +115,5 @@ struct ConfigurationSource {
 
 extension Node {
     /// True for a value left out: `section:` with nothing after it.
-    fileprivate var isEmpty: Bool {
-        guard let scalar else { return false }
-        return scalar.string.isEmpty
-    }
+    fileprivate var isEmpty: Bool { scalar?.string.isEmpty ?? false }
 }

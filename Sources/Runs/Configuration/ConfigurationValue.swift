@@ -69,12 +69,7 @@ extension String: ConfigurationListElement {
     }
 
     package var yaml: String {
-        let isPlain =
-            !isEmpty
-            && unicodeScalars.allSatisfy {
-                $0.isASCII && ($0.properties.isAlphabetic || "0123456789_./-".unicodeScalars.contains($0))
-            }
-        if isPlain && first != "-" { return self }
+        if isPlainWord(allowing: "_./-") && first != "-" { return self }
         let escaped = unicodeScalars.map { scalar -> String in
             switch scalar {
             case "\"", "\\": return "\\\(scalar)"
@@ -115,9 +110,7 @@ extension Array: ConfigurationValue where Element: ConfigurationListElement {
 
     package var yaml: String { "[" + map(\.yaml).joined(separator: ", ") + "]" }
 
-    package func isSame(as other: Self) -> Bool {
-        count == other.count && zip(self, other).allSatisfy { $0.isSame(as: $1) }
-    }
+    package func isSame(as other: Self) -> Bool { elementsEqual(other) { $0.isSame(as: $1) } }
 
     package func withPaths(_ place: (String) -> String) -> Self { map { $0.withPaths(place) } }
 }

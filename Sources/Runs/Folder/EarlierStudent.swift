@@ -8,9 +8,7 @@ extension OwnedRunFolder {
     /// checkpoints and prepared data, which never change, so it takes little space. Returns what to tell the user; nil if there was no student. Call this
     /// before the journal is opened.
     package func makeRoom(forTeacherAfter step: Int) throws -> String? {
-        func folders(of stage: RunStage) -> [String] {
-            [layout.checkpoints(of: stage.rawValue).folder, layout.nodeCheckpoints(of: stage.rawValue).folder]
-        }
+        func folders(of stage: RunStage) -> [String] { layout.stores(of: stage).map(\.folder) }
         guard layout.hasSaved(.distil) else {
             for path in [layout.pairs] + folders(of: .imitate) { try AtomicFile.remove(path) }
             return nil
@@ -19,13 +17,12 @@ extension OwnedRunFolder {
         let aside = RunFolderLayout("\(layout.path)/teacher-\(step)")
         let results = [layout.pairs, layout.samples, layout.evaluation, layout.evaluationTable, layout.report]
         let shared = [
-            layout.configuration, layout.network, layout.graph, layout.calorimeter, layout.autoencoder,
-            layout.dataFiles,
-            layout.latents, layout.texts, layout.checkpoints,
+            layout.configuration, layout.network, layout.graph, layout.dataFiles, layout.latents, layout.texts,
+            layout.checkpoints,
         ]
         let files = FileManager.default
         try DurableFolder.create(aside.path)
-        for source in shared + results where files.fileExists(atPath: source) {
+        for source in shared + layout.copies + results where files.fileExists(atPath: source) {
             let target = aside.path + source.dropFirst(layout.path.count)
             // People edit files such as run.yaml.
             try DurableFolder.isFolder(source) ? layout.link(source, to: target) : AtomicFile.copy(source, to: target)

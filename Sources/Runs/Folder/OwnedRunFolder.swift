@@ -84,10 +84,7 @@ package final class OwnedRunFolder {
         try RunLock.checkIsFree(path: layout.lock)
         if fresh { return }
         try checkSettings(configuration)
-        for stage in RunStage.allCases {
-            try layout.checkpoints(of: stage.rawValue).checkVersion()
-            try layout.nodeCheckpoints(of: stage.rawValue).checkVersion()
-        }
+        for store in RunStage.allCases.flatMap(layout.stores(of:)) { try store.checkVersion() }
         if FileManager.default.fileExists(atPath: layout.journal) { _ = try Journal.reading(path: layout.journal) }
     }
 

@@ -1,5 +1,5 @@
 package import DMDCoordination
-package import DMDFiles
+import DMDFiles
 import Foundation
 
 /// A coordinator with the journal and the folder of its run. It carries out what the state machine decides about them.
@@ -9,7 +9,8 @@ package struct RunCoordinator {
     package var counters = RunCounters()
     private let folder: OwnedRunFolder
     private var journal: PatientJournal
-    private let retention = RetentionThread()
+    /// Removes outdated checkpoints, after one publication at a time.
+    private let retention = DispatchQueue(label: "retention", qos: .utility)
     /// True once the last stage is complete.
     private var isComplete = false
     private let log: @Sendable (String) -> Void
@@ -36,8 +37,7 @@ package struct RunCoordinator {
             case .giveUp(let checkpoint, let launchNumber, let reason):
                 giveUp(checkpoint, launchNumber: launchNumber, reason: reason)
             case .removeOutdated(let checkpoint, let launchNumber):
-                retention.removeOutdated(
-                    after: checkpoint.step, launchNumber: launchNumber, in: store(of: checkpoint), telling: tell)
+                removeOutdated(after: checkpoint, launchNumber: launchNumber)
             case .withdraw(let stage, let step): try withdraw(stage: stage, after: step)
             case .record(let entry):
                 counters.note(entry)
@@ -62,7 +62,7 @@ package struct RunCoordinator {
     /// start removes them, and a batch system may reclaim the machine soon.
     package func finish() {
         guard isComplete else { return }
-        retention.finish()
+        retention.sync {}
         // A stage that an earlier start completed has had no publication since.
         for stage in RunStage.allCases {
             do {
@@ -92,14 +92,21 @@ package struct RunCoordinator {
     }
 
     private mutating func withdraw(stage: String, after step: Int) throws {
-        let withdrawal: Withdrawal
+        let withdrawn: [Int]
+        let remaining: Int?
         do {
-            withdrawal = try folder.layout.withdraw(stage: stage, after: step)
+            withdrawn = try folder.layout.withdraw(stage: stage, after: step)
+            remaining = try folder.layout.checkpoints(of: stage).publishedSteps().first
         } catch {
             return tell("cannot set aside the checkpoints of \(stage) after step \(step): \(error)")
         }
-        try record(.event(launchNumber: state.launchNumber, withdrawal.event))
-        for line in withdrawal.lines { tell(line) }
+        let event = RunEvent.rolledBack(
+            stage: stage, toStep: remaining ?? 0, withdrawn: withdrawn.map(String.init).joined(separator: " "))
+        try record(.event(launchNumber: state.launchNumber, event))
+        for step in withdrawn {
+            tell("checkpoint \(stage) step \(step) was set aside, because training had already collapsed")
+        }
+        tell("rolled back to \(remaining.map { "\(stage) step \($0)" } ?? "the beginning of \(stage)")")
     }
 
     private func store(of checkpoint: PreparedCheckpoint) -> CheckpointStore {
@@ -122,6 +129,21 @@ package struct RunCoordinator {
         }
     }
 
+    /// Applies the store's policy after a checkpoint is published and in the journal. It first reads and hashes the
+    /// checkpoints that stay, which takes long, and tells of each that is damaged. If the removal fails, the next
+    /// publication tries again.
+    private func removeOutdated(after checkpoint: PreparedCheckpoint, launchNumber: Int) {
+        let (store, tell) = (store(of: checkpoint), self.tell)
+        retention.async {
+            do {
+                let damaged = try store.removeOutdated(after: checkpoint.step, launchNumber: launchNumber)
+                for rejected in damaged { tell("\(rejected)") }
+            } catch {
+                tell("cannot remove older checkpoints: \(error)")
+            }
+        }
+    }
+
     private func giveUp(_ checkpoint: PreparedCheckpoint, launchNumber: Int, reason: String) {
         let (store, post) = (store(of: checkpoint), self.post)
         Thread.detachNewThread {
@@ -140,32 +162,4 @@ extension RunEvent {
         default: false
         }
     }
-}
-
-/// Removes outdated checkpoints on a thread of its own, after one publication at a time. It first reads and hashes the
-/// checkpoints that stay, which takes long.
-package final class RetentionThread: Sendable {
-    private let queue = DispatchQueue(label: "retention", qos: .utility)
-
-    package init() {}
-
-    /// Applies the store's policy after a checkpoint is published and in the journal. `telling` gets a line for each
-    /// older checkpoint that is damaged. It also gets the reason if the removal fails. Then the next publication tries
-    /// again.
-    package func removeOutdated(
-        after step: Int, launchNumber: Int, in store: CheckpointStore, telling: @escaping @Sendable (String) -> Void
-    ) {
-        queue.async {
-            do {
-                for rejected in try store.removeOutdated(after: step, launchNumber: launchNumber) {
-                    telling("\(rejected)")
-                }
-            } catch {
-                telling("cannot remove older checkpoints: \(error)")
-            }
-        }
-    }
-
-    /// Returns when all earlier requests are done.
-    package func finish() { queue.sync {} }
 }

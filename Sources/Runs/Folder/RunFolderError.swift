@@ -3,7 +3,7 @@ import DMDFiles
 import Foundation
 
 /// A run folder that cannot be used.
-package struct RunFolderError: ErrorWithExitStatus, Equatable, CustomStringConvertible {
+package struct RunFolderError: ErrorWithExitStatus, Equatable {
     package let description: String
     package var exitStatus: ExitStatus { .runFolderUnusable }
 

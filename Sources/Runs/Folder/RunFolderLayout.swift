@@ -39,6 +39,10 @@ package struct RunFolderLayout: Sendable, Equatable {
         CheckpointStore(
             folder: nodeCheckpoints + "/" + stage, retention: RetentionPolicy(keepLast: 2), failpoint: .ofEnvironment)
     }
+    /// Both kinds of checkpoints of a stage.
+    func stores(of stage: RunStage) -> [CheckpointStore] {
+        [checkpoints(of: stage.rawValue), nodeCheckpoints(of: stage.rawValue)]
+    }
     /// Pairs of noise and the teacher's image.
     package var pairs: String { path + "/pairs" }
     /// The data's pictures, encoded by the autoencoder.
@@ -49,9 +53,13 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var network: String { path + "/network.json" }
     /// The methods of the convolutions, if they were chosen by measurement.
     package var kernels: String { path + "/kernels.json" }
-    /// Copies of the files that describe the detector and hold the autoencoder, if the run names such files.
-    package var calorimeter: String { path + "/calorimeter.xml" }
-    package var autoencoder: String { path + "/autoencoder.safetensors" }
+    /// The copy of a small file that the run names.
+    package func copy(_ name: String) -> String { path + "/" + name }
+    /// All of these: the autoencoder, and what describes the data in XML.
+    var copies: [String] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        return names.filter { $0 == "autoencoder.safetensors" || $0.hasSuffix(".xml") }.map(copy)
+    }
     /// A copy of a teacher from an ONNX file.
     package var graph: String { path + "/network.onnx" }
     /// The networks' programs for GPUs.
@@ -100,11 +108,8 @@ package struct RunFolderLayout: Sendable, Equatable {
 
     /// True if a stage, or one after it, has saved something that the run goes on from.
     package func hasSaved(_ stage: RunStage) -> Bool {
-        RunStage.allCases.contains { other in
-            guard stage.isAtMost(other) else { return false }
-            return [checkpoints(of: other.rawValue), nodeCheckpoints(of: other.rawValue)]
-                .contains { (try? $0.publishedSteps())?.isEmpty == false }
-        }
+        RunStage.allCases.filter(stage.isAtMost).flatMap(stores(of:))
+            .contains { (try? $0.publishedSteps())?.isEmpty == false }
     }
 
     /// The updates after which a stage has saved its newest checkpoint, of the network that sets its length. 0 if there is
@@ -127,34 +132,11 @@ package struct RunFolderLayout: Sendable, Equatable {
     private static let previousName = "previous"
 }
 
-/// The rollback after a collapse: which checkpoints were set aside, and which one is the newest now.
-package struct Withdrawal: Sendable {
-    package let stage: String
-    /// The steps of the checkpoints set aside, newest first.
-    package let withdrawnSteps: [Int]
-    /// The newest checkpoint that stays; nil if the stage has none.
-    package let remainingStep: Int?
-
-    /// What to tell the user.
-    package var lines: [String] {
-        withdrawnSteps.map { "checkpoint \(stage) step \($0) was set aside, because training had already collapsed" }
-            + ["rolled back to \(remainingStep.map { "\(stage) step \($0)" } ?? "the beginning of \(stage)")"]
-    }
-
-    /// What the journal keeps.
-    package var event: RunEvent {
-        .rolledBack(
-            stage: stage, toStep: remainingStep ?? 0, withdrawn: withdrawnSteps.map(String.init).joined(separator: " "))
-    }
-}
-
 extension RunFolderLayout {
-    /// Sets aside the checkpoints of a stage after this step.
-    package func withdraw(stage: String, after step: Int) throws(CheckpointError) -> Withdrawal {
-        let store = checkpoints(of: stage)
+    /// Sets aside the checkpoints of a stage after this step. Returns their steps, newest first.
+    package func withdraw(stage: String, after step: Int) throws(CheckpointError) -> [Int] {
         _ = try nodeCheckpoints(of: stage).withdraw(after: step)
-        let withdrawn = try store.withdraw(after: step)
-        return Withdrawal(stage: stage, withdrawnSteps: withdrawn, remainingStep: try store.publishedSteps().first)
+        return try checkpoints(of: stage).withdraw(after: step)
     }
 }
 

@@ -1,4 +1,5 @@
 package import DMDCoordination
+import DMDFiles
 import Foundation
 
 /// The history of a run: an SQLite file in the run folder. Everything that a restarted coordinator needs is on disk
@@ -185,12 +186,7 @@ extension Journal {
 /// The time now, ISO 8601 in UTC with milliseconds.
 private func timeUTC() -> String { Date.now.formatted(Date.ISO8601FormatStyle(includingFractionalSeconds: true)) }
 
-private func json(_ detail: [String: String]) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    // A dictionary of strings always has a JSON form.
-    return (try? encoder.encode(detail)).map { String(decoding: $0, as: UTF8.self) } ?? "{}"
-}
+private func json(_ detail: [String: String]) -> String { JSONEncoder.sorted(.withoutEscapingSlashes).text(of: detail) }
 
 /// Counts equal neighbours: `criticAndStudent 1, criticOnly 4`.
 private func runs(of kinds: [String]) -> String {
@@ -206,7 +202,7 @@ private func runs(of kinds: [String]) -> String {
 }
 
 /// A journal that cannot be read or written.
-package struct JournalError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package struct JournalError: ErrorWithExitStatus, Equatable {
     package var path: String
     /// What was being done.
     package var operation: String

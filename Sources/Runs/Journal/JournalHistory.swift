@@ -13,7 +13,7 @@ extension Journal {
         var history = Coordinator.History(
             lastLaunchNumber: max(try lastLaunchNumber(), loggedLaunch), ratios: try ratioSchedules(),
             reached: try completedSteps(), updates: try studentHistories(),
-            time: TimeLedger(events).shifted(by: offset), checkpoints: PublishedCheckpoints(events).shifted(by: offset))
+            time: TimeLedger(events).shifted(by: offset), checkpoints: PublishedCheckpoints(events, shiftedBy: offset))
         for case .ratesLowered(let stage, let setbacks)? in events.map(\.event) {
             history.setbacks[stage] = setbacks > 0 ? setbacks : nil
         }
@@ -81,12 +81,13 @@ extension TimeLedger {
 }
 
 extension PublishedCheckpoints {
-    /// The checkpoints of a run with these events, in order. Times are seconds since 1970.
-    package init(_ events: [RecordedEvent]) {
+    /// The checkpoints of a run with these events, in order. Times are seconds since 1970, plus `offset`.
+    package init(_ events: [RecordedEvent], shiftedBy offset: Double = 0) {
         self.init()
         for event in events {
             switch event.event {
-            case .checkpointCommitted(let stage, let step, _): published(stage: stage, step: step, at: event.time)
+            case .checkpointCommitted(let stage, let step, _):
+                published(stage: stage, step: step, at: event.time + offset)
             case .stageBegun(let stage, let step, _, _, _, _), .rolledBack(let stage, let step, _):
                 discard(stage: stage, after: step)
             default: break

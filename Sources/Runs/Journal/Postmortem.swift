@@ -76,15 +76,13 @@ package struct Postmortem: Sendable, Equatable, Encodable {
     }
 
     private mutating func noteNextStart(_ events: [RecordedEvent]) {
-        let starts = events.compactMap { event -> (stage: String, step: Int)? in
-            guard event.launchNumber > launch, case .stageBegun(let stage, let step, _, _, _, _) = event.event else {
-                return nil
-            }
-            return (stage, step)
+        for event in events where event.launchNumber > launch {
+            guard case .stageBegun(let nextStage, let step, _, _, _, _) = event.event else { continue }
+            guard nextStage == stage else { return }
+            nextStartedAt = step
+            stepsLost = stepsCompleted.map { max(0, $0 - step) }
+            return
         }
-        guard let next = starts.first, next.stage == stage else { return }
-        nextStartedAt = next.step
-        if let stepsCompleted { stepsLost = max(0, stepsCompleted - next.step) }
     }
 
     private mutating func noteOutage(_ events: [RecordedEvent], at moment: Double) {
@@ -99,8 +97,7 @@ package struct Postmortem: Sendable, Equatable, Encodable {
                 if case .runEnded = $0.event { $0.launchNumber == launch } else { false }
             })
         else { return }
-        var ledger = TimeLedger()
-        for event in events[..<trouble] { ledger.note(event) }
+        var ledger = TimeLedger(Array(events[..<trouble]))
         // The time kept up to here may shrink, because the time until somebody noticed the trouble is taken from it.
         let before = ledger.seconds(at: events[trouble].time)
         var end = moment

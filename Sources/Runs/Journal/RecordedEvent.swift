@@ -35,26 +35,20 @@ extension RunEvent {
     ///
     /// An older version may have written fewer values. Then a number is 0, a text empty, and an optional value nil.
     init?(kind: String, detail: [String: String]) {
-        do {
-            try self.init(from: ColumnDecoder(kind: kind, detail: detail))
-            // Up to 07f00f7, only the message told that a stop had not saved.
-            if case .runEnded(let status, let message, nil) = self,
-                message.hasPrefix("stopped, but the last save failed: ")
-            {
-                self = .runEnded(status: status, message: message, lostState: true)
-            }
-        } catch {
-            return nil
+        guard let event = try? RunEvent(from: ColumnDecoder(kind: kind, detail: detail)) else { return nil }
+        self = event
+        // Up to 07f00f7, only the message told that a stop had not saved.
+        if case .runEnded(let status, let message, nil) = self,
+            message.hasPrefix("stopped, but the last save failed: ")
+        {
+            self = .runEnded(status: status, message: message, lostState: true)
         }
     }
 
     /// The row for the event. Empty texts are left out.
     var columns: (kind: String, detail: [String: String]) {
-        let encoder = JSONEncoder()
-        encoder.nonConformingFloatEncodingStrategy = .convertToString(
-            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
         // {"rankLost": {"rank": 1, "reason": "…", "silentSeconds": 10}}
-        guard let json = try? encoder.encode(self),
+        guard let json = try? WireFormat.encode(self),
             let object = try? JSONSerialization.jsonObject(with: json) as? [String: [String: Any]],
             let (name, values) = object.first
         else { preconditionFailure("an event without a JSON form: \(self)") }
@@ -121,12 +115,9 @@ private struct ColumnDecoder: Decoder {
         func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
             let text = columns.detail[columnName(key.stringValue)]
             if let text = (text ?? "") as? Value { return text }
-            let decoder = JSONDecoder()
-            decoder.nonConformingFloatDecodingStrategy = .convertFromString(
-                positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
             // A number, true, false or an object is JSON. The name of an enumeration's case lacks its quotes.
-            if let value = try? decoder.decode(type, from: Data((text ?? "0").utf8)) { return value }
-            return try decoder.decode(type, from: JSONEncoder().encode(text))
+            if let value = try? WireFormat.decode(type, from: Data((text ?? "0").utf8)) { return value }
+            return try WireFormat.decode(type, from: JSONEncoder().encode(text))
         }
 
         func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer { throw noOtherForm }

@@ -1,3 +1,5 @@
+import DMDCoordination
+
 /// An address at which a coordinator listens, or at which others reach it. Without keys, sockets refuse an address that
 /// other machines can reach.
 package struct Endpoint: Sendable, Equatable, CustomStringConvertible {
@@ -36,12 +38,7 @@ package struct Endpoint: Sendable, Equatable, CustomStringConvertible {
     package func reached(at host: String) -> Endpoint { Endpoint(host: host, port: port) }
 
     /// True for an IPv4 address or a name.
-    package static func isHost(_ text: String) -> Bool {
-        !text.isEmpty
-            && text.unicodeScalars.allSatisfy {
-                $0.isASCII && ($0.properties.isAlphabetic || "0123456789_.-".unicodeScalars.contains($0))
-            }
-    }
+    package static func isHost(_ text: String) -> Bool { text.isPlainWord() }
 
     /// True for 127.0.0.0/8 and `localhost`.
     package static func isLoopback(_ host: String) -> Bool {

@@ -67,7 +67,7 @@ package enum SecretFile {
 }
 
 /// Why a secret cannot be used, or not be made.
-package struct SecretFileError: ErrorWithExitStatus, Equatable, CustomStringConvertible {
+package struct SecretFileError: ErrorWithExitStatus, Equatable {
     package let description: String
     package private(set) var exitStatus = ExitStatus.inputMissing
 

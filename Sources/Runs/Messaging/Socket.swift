@@ -16,24 +16,20 @@ struct Socket: ~Copyable {
     /// A socket of a ZeroMQ type, not yet bound or connected.
     static func configured(_ context: Context, type: Int32) throws(MessagingError) -> Socket {
         let socket = try Socket(context, type: type)
-        try socket.replaceDefaults()
-        return socket
-    }
-
-    private func replaceDefaults() throws(MessagingError) {
-        try set(ZMQ_LINGER, to: 500)  // default: exit waits for ever for a peer that is gone
-        try set(ZMQ_SNDHWM, to: 1000)
-        try set(ZMQ_RCVHWM, to: 1000)
-        try set(ZMQ_RECONNECT_IVL, to: 100)
-        try set(ZMQ_RECONNECT_IVL_MAX, to: 2000)  // default: no back-off
-        try set(ZMQ_HANDSHAKE_IVL, to: 5000)  // default: a silent stranger holds a slot for 30 s
-        try set(ZMQ_HEARTBEAT_IVL, to: 1000)  // default: a dead connection is never noticed
-        try set(ZMQ_HEARTBEAT_TIMEOUT, to: 3000)
-        try set(ZMQ_TCP_KEEPALIVE, to: 1)
+        try socket.set(ZMQ_LINGER, to: 500)  // default: exit waits for ever for a peer that is gone
+        try socket.set(ZMQ_SNDHWM, to: 1000)
+        try socket.set(ZMQ_RCVHWM, to: 1000)
+        try socket.set(ZMQ_RECONNECT_IVL, to: 100)
+        try socket.set(ZMQ_RECONNECT_IVL_MAX, to: 2000)  // default: no back-off
+        try socket.set(ZMQ_HANDSHAKE_IVL, to: 5000)  // default: a silent stranger holds a slot for 30 s
+        try socket.set(ZMQ_HEARTBEAT_IVL, to: 1000)  // default: a dead connection is never noticed
+        try socket.set(ZMQ_HEARTBEAT_TIMEOUT, to: 3000)
+        try socket.set(ZMQ_TCP_KEEPALIVE, to: 1)
         // Default: one message may fill the memory. The library drops a peer that sends a larger one.
-        guard shim_zmq_set_long(handle, ZMQ_MAXMSGSIZE, Int64(WireFormat.maximumBytes)) == 0 else {
+        guard shim_zmq_set_long(socket.handle, ZMQ_MAXMSGSIZE, Int64(WireFormat.maximumBytes)) == 0 else {
             throw .lastFailure(of: "limiting the message size")
         }
+        return socket
     }
 
     deinit { zmq_close(handle) }

@@ -1,4 +1,5 @@
 package import DMDCoordination
+import DMDFiles
 package import Foundation
 
 /// The format of a message. Frame 0 is `SWDM/1` (name and major version), and frame 1 is JSON. Unknown JSON fields are
@@ -11,8 +12,7 @@ package enum WireFormat {
 
     /// The JSON of a value, with sorted keys. Infinities and NaN, which JSON lacks, become strings.
     package static func encode(_ value: some Encodable) throws(MessagingError) -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let encoder = JSONEncoder.sorted(.withoutEscapingSlashes)
         encoder.nonConformingFloatEncodingStrategy = .convertToString(
             positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
         do { return try encoder.encode(value) } catch { throw .unwritable(reason: oneLine(error)) }
@@ -58,7 +58,7 @@ package enum WireFormat {
 }
 
 /// A failure in the messages between programs.
-package enum MessagingError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum MessagingError: ErrorWithExitStatus, Equatable {
     case malformedEndpoint(String)
     case notLoopback(String)
     case portInUse(String)

@@ -9,16 +9,16 @@ package struct HostFile: Sendable {
 
     package init(_ path: String) { self.path = path }
 
-    package func hosts() throws(HostFileError) -> [HostSlots] {
+    package func hosts() throws(CommandFailure) -> [HostSlots] {
         guard let bytes = FileManager.default.contents(atPath: path) else {
             // Asks the system once more, because its answer contains the reason.
             let reason = access(path, R_OK) == 0 ? "it is not a file" : systemErrorText()
-            throw .unreadable(path: path, reason: reason)
+            throw CommandFailure(.inputMissing, "launch.hostFile: cannot read \(path): \(reason)")
         }
         do {
             return try Self.hosts(in: bytes)
         } catch {
-            throw .malformed(path: path, error)
+            throw CommandFailure(.badConfiguration, "launch.hostFile: \(path): \(error)")
         }
     }
 
@@ -26,25 +26,5 @@ package struct HostFile: Sendable {
     package static func hosts(in bytes: Data) throws(HostListError) -> [HostSlots] {
         // Comments may have letters of an old encoding. Names cannot, and are checked.
         try HostListParser.hosts(UnicodeText.decode([UInt8](bytes)) ?? String(decoding: bytes, as: UTF8.self))
-    }
-}
-
-/// A host file that cannot be used.
-package enum HostFileError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
-    case unreadable(path: String, reason: String)
-    case malformed(path: String, HostListError)
-
-    package var description: String {
-        switch self {
-        case .unreadable(let path, let reason): "launch.hostFile: cannot read \(path): \(reason)"
-        case .malformed(let path, let error): "launch.hostFile: \(path): \(error)"
-        }
-    }
-
-    package var exitStatus: ExitStatus {
-        switch self {
-        case .unreadable: .inputMissing
-        case .malformed: .badConfiguration
-        }
     }
 }

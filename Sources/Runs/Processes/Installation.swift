@@ -1,14 +1,17 @@
-package import DMDCoordination
+import DMDCoordination
 import DMDFiles
 import Foundation
 
 /// What is installed together with the running program: the other programs beside it, and the configurations in the folder
 /// `configs`.
 package enum Installation {
-    /// The path of the program of this name. Throws `MissingProgram` if it is not there.
+    /// The path of the program of this name. Throws `CommandFailure` if it is not there.
     package static func program(_ name: String) throws -> String {
         let path = URL(fileURLWithPath: try ownPath()).deletingLastPathComponent().appendingPathComponent(name).path
-        guard FileManager.default.isExecutableFile(atPath: path) else { throw MissingProgram(path: path) }
+        guard FileManager.default.isExecutableFile(atPath: path) else {
+            throw CommandFailure(
+                .unavailable, "\(path) is missing: install dmd2 again, or build it with swift build -c release")
+        }
         return path
     }
 
@@ -21,16 +24,6 @@ package enum Installation {
     private static func ownPath() throws -> String {
         try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     }
-}
-
-/// A program of this project that is not where it should be.
-package struct MissingProgram: ErrorWithExitStatus, Sendable, CustomStringConvertible {
-    let path: String
-
-    package var description: String {
-        "\(path) is missing: install dmd2 again, or build it with swift build -c release"
-    }
-    package var exitStatus: ExitStatus { .unavailable }
 }
 
 /// A configuration that comes with the programs. Wherever a command takes the path of a configuration, it also takes this

@@ -117,13 +117,10 @@ package struct NetworkInterface: Equatable, Sendable {
 
     /// The devices that are up, without the loopback device.
     package static var all: [NetworkInterface] {
-        var first: UnsafeMutablePointer<ifaddrs>?
-        guard getifaddrs(&first) == 0 else { return [] }
+        var list: UnsafeMutablePointer<ifaddrs>?
+        guard getifaddrs(&list) == 0, let first = list else { return [] }
         defer { freeifaddrs(first) }
-        return sequence(state: first) { entry in
-            defer { entry = entry?.pointee.ifa_next }
-            return entry?.pointee
-        }.compactMap { entry -> NetworkInterface? in
+        return sequence(first: first.pointee, next: { $0.ifa_next?.pointee }).compactMap { entry -> NetworkInterface? in
             let flags = Int(entry.ifa_flags)
             guard flags & Int(IFF_UP) != 0, flags & Int(IFF_LOOPBACK) == 0,
                 let address = ipv4(entry.ifa_addr), let mask = ipv4(entry.ifa_netmask)
@@ -138,13 +135,10 @@ package struct NetworkInterface: Equatable, Sendable {
         var hints = addrinfo()
         hints.ai_family = AF_INET
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var first: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, &hints, &first) == 0 else { return [] }
+        var list: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list else { return [] }
         defer { freeaddrinfo(first) }
-        return sequence(state: first) { entry in
-            defer { entry = entry?.pointee.ai_next }
-            return entry?.pointee
-        }.compactMap { ipv4($0.ai_addr) }
+        return sequence(first: first.pointee, next: { $0.ai_next?.pointee }).compactMap { ipv4($0.ai_addr) }
     }
 
     private static func ipv4(_ address: UnsafeMutablePointer<sockaddr>?) -> UInt32? {

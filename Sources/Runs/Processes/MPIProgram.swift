@@ -75,7 +75,7 @@ package struct MPIProgram: Sendable {
 }
 
 /// `launch.mpirun` does not name Open MPI's mpirun.
-package enum MPIProgramError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum MPIProgramError: ErrorWithExitStatus, Equatable {
     case missing(String)
     /// It is a folder. The program may be inside.
     case folder(String, inside: String?)

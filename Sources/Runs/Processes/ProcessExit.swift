@@ -2,7 +2,7 @@ package import DMDCoordination
 import Glibc
 
 /// Why a program ends early: a documented exit status, and one line with the failure and its remedy.
-package struct CommandFailure: ErrorWithExitStatus, CustomStringConvertible {
+package struct CommandFailure: ErrorWithExitStatus, Equatable {
     package let exitStatus: ExitStatus
     package let description: String
 

@@ -61,16 +61,10 @@ extension CoordinatorAddress {
 /// The memory of this machine that a run may use.
 package enum MachineMemory {
     /// The bytes that the machine has, or fewer if a control group limits them. Nil if the kernel does not say.
-    package static var byteCount: Int? {
-        let total = text("/proc/meminfo").flatMap { bytes(of: "MemTotal", inMeminfo: $0) }
-        return [total, ControlGroups().memoryBytes].compactMap(\.self).min()
-    }
+    package static var byteCount: Int? { withinLimit("MemTotal") }
 
     /// The bytes that a program could still get, or fewer if a control group limits them.
-    package static var availableByteCount: Int? {
-        let available = text("/proc/meminfo").flatMap { bytes(of: "MemAvailable", inMeminfo: $0) }
-        return [available, ControlGroups().memoryBytes].compactMap(\.self).min()
-    }
+    package static var availableByteCount: Int? { withinLimit("MemAvailable") }
 
     /// Returns the bytes in a line such as `MemTotal:  24684036 kB`.
     package static func bytes(of name: String, inMeminfo text: String) -> Int? {
@@ -78,7 +72,10 @@ package enum MachineMemory {
         return line.flatMap { $0.split(separator: " ").dropFirst().first }.flatMap { Int($0) }.map { $0 << 10 }
     }
 
-    private static func text(_ path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
+    private static func withinLimit(_ name: String) -> Int? {
+        let text = (try? String(contentsOfFile: "/proc/meminfo", encoding: .utf8)) ?? ""
+        return [bytes(of: name, inMeminfo: text), ControlGroups().memoryBytes].compactMap(\.self).min()
+    }
 }
 
 /// The limits that Linux's control groups set for this process. A group is also bound by the limits of those above it.

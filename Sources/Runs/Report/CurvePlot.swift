@@ -6,7 +6,7 @@ import Glibc
 ///
 /// A series of many points is cut into groups of neighbours. A line joins the means of the groups, and a pale band
 /// shows their extremes. So noise stays visible, but does not hide the trend.
-struct CurvePlot {
+struct CurvePlot: WidePlot {
     /// Mean and extremes of neighbouring points.
     private struct Bucket {
         let x, low, mean, high: Double
@@ -34,10 +34,7 @@ struct CurvePlot {
     /// Series of at most this many points also get a dot for each. Otherwise nobody would see a single point.
     private static let maximumDots = 24
     private static let size = (width: 560.0, height: 280.0)
-    private static let margin = (left: 58.0, right: 14.0, top: 10.0, bottom: 40.0)
-    private static let plot = (
-        width: size.width - margin.left - margin.right, height: size.height - margin.top - margin.bottom
-    )
+    private static let plot = (top: 10.0, height: 230.0)
 
     private let curve: ReportContents.Curve
     private let lines: [Line]
@@ -84,14 +81,12 @@ struct CurvePlot {
         let x = lines.flatMap(\.ends)
         let y = lines.flatMap { $0.buckets.map(\.mean) }
         let horizontal = AxisScale(kind: .linear, from: x.min() ?? 0, to: x.max() ?? 1, roundingOut: false)
-        let vertical = AxisScale(
-            kind: curve.scale == .linear ? .linear : .logarithmic, from: y.min() ?? 1, to: y.max() ?? 1,
-            roundingOut: true)
+        let vertical = AxisScale(kind: curve.scale, from: y.min() ?? 1, to: y.max() ?? 1, roundingOut: true)
         return """
             <svg viewBox="0 0 \(Int(Self.size.width)) \(Int(Self.size.height))" role="img" aria-label="\(curve.title)">
-            \(vertical.ticks.map { horizontalRule($0, vertical) })
-            \(horizontal.ticks.map { verticalTick($0, horizontal) })
-            <text class="label" x="\(number(Self.margin.left + Self.plot.width / 2))" y="\
+            \(vertical.ticks.map { rule($0, y: Self.plot.top + depth(of: $0, on: vertical)) })
+            \(horizontal.ticks.map { tick($0, on: horizontal, bottom: Self.plot.top + Self.plot.height) })
+            <text class="label" x="\(number(Self.left + Self.width / 2))" y="\
             \(number(Self.size.height - 4))" text-anchor="middle">\(curve.horizontal)</text>
             \(clip)
             \(lines.map { shapes($0, horizontal, vertical) })
@@ -103,61 +98,35 @@ struct CurvePlot {
     /// The start of the inner drawing. It cuts off what is outside the plot, but leaves room for dots on the edges.
     private var clip: Markup {
         let edge = 4.0
-        let size = (width: number(Self.plot.width + 2 * edge), height: number(Self.plot.height + 2 * edge))
+        let size = (width: number(Self.width + 2 * edge), height: number(Self.plot.height + 2 * edge))
         return """
-            <svg x="\(number(Self.margin.left - edge))" y="\(number(Self.margin.top - edge))" width="\(size.width)" \
+            <svg x="\(number(Self.left - edge))" y="\(number(Self.plot.top - edge))" width="\(size.width)" \
             height="\(size.height)" viewBox="\(number(-edge)) \(number(-edge)) \(size.width) \(size.height)">
             """
     }
 
-    private func horizontalRule(_ value: Double, _ axis: AxisScale) -> Markup {
-        let y = Self.margin.top + (1 - axis.position(of: value)) * Self.plot.height
-        return """
-            <line class="rule" x1="\(number(Self.margin.left))" x2="\(number(Self.margin.left + Self.plot.width))" \
-            y1="\(number(y))" y2="\(number(y))"/>\
-            <text x="\(number(Self.margin.left - 8))" y="\(number(y + 4))" text-anchor="end">\
-            \(NumberText.round(value))</text>
-            """
-    }
-
-    private func verticalTick(_ value: Double, _ axis: AxisScale) -> Markup {
-        let x = Self.margin.left + axis.position(of: value) * Self.plot.width
-        let bottom = Self.margin.top + Self.plot.height
-        return """
-            <line class="tick" x1="\(number(x))" x2="\(number(x))" y1="\(number(bottom))" y2="\(number(bottom + 4))"/>\
-            <text x="\(number(x))" y="\(number(bottom + 17))" text-anchor="middle">\(NumberText.round(value))</text>
-            """
+    /// The pixels from the top of the plot down to a value.
+    private func depth(of value: Double, on axis: AxisScale) -> Double {
+        (1 - axis.position(of: value)) * Self.plot.height
     }
 
     private func shapes(_ line: Line, _ horizontal: AxisScale, _ vertical: AxisScale) -> Markup {
-        func path(_ buckets: [Bucket], _ value: (Bucket) -> Double) -> String {
-            let points = buckets.map { bucket in
-                let x = horizontal.position(of: bucket.x) * Self.plot.width
-                let y = (1 - vertical.position(of: value(bucket))) * Self.plot.height
-                return "\(number(x)),\(number(y))"
-            }
-            return points.joined(separator: " ")
+        func points(_ value: (Bucket) -> Double) -> [(x: Double, y: Double)] {
+            line.buckets.map { (horizontal.position(of: $0.x) * Self.width, depth(of: value($0), on: vertical)) }
         }
-        let outline = path(line.buckets, \.high) + " " + path(line.buckets.reversed(), \.low)
+        let outline = text(points(\.high) + points(\.low).reversed())
         let band: Markup? = line.isSummary ? "<polygon points=\"\(outline)\"/>" : nil
-        let dots = line.buckets.count <= Self.maximumDots ? line.buckets.map { dot($0, horizontal, vertical) } : []
-        return "<g class=\"c\(line.colour)\">\(band)<polyline points=\"\(path(line.buckets, \.mean))\"/>\(dots)</g>"
+        let means = points(\.mean)
+        let dotted = means.count <= Self.maximumDots ? means : []
+        let dots: [Markup] = dotted.map { "<circle cx=\"\(number($0.x))\" cy=\"\(number($0.y))\" r=\"3\"/>" }
+        return "<g class=\"c\(line.colour)\">\(band)<polyline points=\"\(text(means))\"/>\(dots)</g>"
     }
-
-    private func dot(_ bucket: Bucket, _ horizontal: AxisScale, _ vertical: AxisScale) -> Markup {
-        let x = number(horizontal.position(of: bucket.x) * Self.plot.width)
-        let y = number((1 - vertical.position(of: bucket.mean)) * Self.plot.height)
-        return "<circle cx=\"\(x)\" cy=\"\(y)\" r=\"3\"/>"
-    }
-
-    /// A coordinate, rounded to a tenth of a pixel. More digits would be invisible, and make the file larger.
-    private func number(_ value: Double) -> String { String(format: "%.1f", value) }
 }
 
 /// One axis of a plot: the range it spans, and round values to mark on it.
 struct AxisScale: Equatable {
     /// How values are spaced.
-    enum Kind: Sendable { case linear, logarithmic }
+    typealias Kind = ReportContents.Curve.Scale
 
     let kind: Kind
     /// The values at the two ends.

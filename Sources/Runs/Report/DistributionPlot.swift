@@ -1,10 +1,8 @@
 import DMDFiles
-import Foundation
 
 /// Draws histograms as physicists do, as an inline SVG: the data filled, the generators as steps over them on a logarithmic
 /// axis, and below their ratios to the data, in a band of the data's statistical error.
-struct DistributionPlot {
-    private static let (left, width) = (58.0, 488.0)
+struct DistributionPlot: WidePlot {
     private static let counts = (top: 10.0, height: 200.0), ratios = (top: 222.0, height: 76.0)
     private static let ratioRange = 0.5...1.5
 
@@ -46,7 +44,7 @@ struct DistributionPlot {
             <figcaption>\(distribution.title)<span class="quiet"> (entries, and their ratio to the data)</span></figcaption>
             <svg viewBox="0 0 560 322" role="img" aria-label="\(distribution.title)">
             \(vertical.ticks.map { rule($0, y: countY($0)) } + [0.5, 1, 1.5].map { rule($0, y: ratioY($0)) })
-            \(horizontal.ticks.map(tick))
+            \(horizontal.ticks.map { tick($0, on: horizontal, bottom: Self.ratios.top + Self.ratios.height) })
             <g class="c5"><polygon points="\(text(steps(reference.map(countY)) + floor))"/>\
             <polygon points="\(text(band))"/></g>
             \(lines)
@@ -72,26 +70,4 @@ struct DistributionPlot {
     private func steps(_ heights: [Double]) -> [(x: Double, y: Double)] {
         bins.flatMap { bin in distribution.edges[bin...bin + 1].map { (x($0), heights[bin]) } }
     }
-
-    private func rule(_ value: Double, y: Double) -> Markup {
-        """
-        <line class="rule" x1="\(number(Self.left))" x2="\(number(Self.left + Self.width))" y1="\(number(y))" \
-        y2="\(number(y))"/><text x="\(number(Self.left - 8))" y="\(number(y + 4))" text-anchor="end">\
-        \(NumberText.round(value))</text>
-        """
-    }
-
-    private func tick(_ value: Double) -> Markup {
-        let (x, bottom) = (number(x(value)), Self.ratios.top + Self.ratios.height)
-        return """
-            <line class="tick" x1="\(x)" x2="\(x)" y1="\(number(bottom))" y2="\(number(bottom + 4))"/>\
-            <text x="\(x)" y="\(number(bottom + 17))" text-anchor="middle">\(NumberText.round(value))</text>
-            """
-    }
-
-    private func text(_ points: [(x: Double, y: Double)]) -> String {
-        points.map { "\(number($0.x)),\(number($0.y))" }.joined(separator: " ")
-    }
-
-    private func number(_ value: Double) -> String { String(format: "%.1f", value) }
 }

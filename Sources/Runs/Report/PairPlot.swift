@@ -14,7 +14,8 @@ struct PairPlot {
 
         init(_ values: [Double], words: [String]?, mostTicks: Int) {
             let sorted = values.sorted()
-            let ends = words.map { [0, Double($0.count - 1)] } ?? [1, 99].map { sorted[$0 * sorted.count / 100] }
+            let percentiles: [Double] = [1, 99].map { (share: Int) in sorted[share * sorted.count / 100] }
+            let ends: [Double] = words.map { [0, Double($0.count - 1)] } ?? percentiles
             isDiscrete = words != nil || ends[1] - ends[0] < 30 && values.allSatisfy { $0 == $0.rounded() }
             let margin = isDiscrete ? 0.5 : max(0.05 * (ends[1] - ends[0]), 1e-6 * abs(ends[0]), 1e-30)
             (low, high) = (ends[0] - margin, ends[1] + margin)

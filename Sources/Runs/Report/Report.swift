@@ -29,7 +29,7 @@ package enum Report {
             \(Self.endOfSummary)
             \(contents.rows.map(answer))
             \(contents.result.map(figures))
-            \(section("Showers", contents.distributions, list: "curves") { DistributionPlot($0).markup })
+            \(section("Observables", contents.distributions, list: "curves") { DistributionPlot($0).markup })
             \(plots("Distributions", contents, .data))
             \(plots("Training", contents, .training))
             \(contents.stages.isEmpty ? nil : time(contents.stages))

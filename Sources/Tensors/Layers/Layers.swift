@@ -14,11 +14,11 @@ package struct ConvolutionLayer: Sendable {
     ///
     /// Weight and bias start uniform in ±sqrt(1/fan-in), or at 0 with `startsAtZero`. `order` says how the weight's
     /// output channels become the result's. With `isMatrix`, the weight of a kernel of 1 is `[outputs, inputs]`.
-    /// `endPadding` is the padding below and to the right if it differs. With `wrapsColumns`, the last column of an
-    /// image touches the first.
+    /// `padding` is half the kernel by default, and `endPadding` that below and to the right if it differs. With
+    /// `wrapsColumns`, the last column of an image touches the first.
     package init(
         _ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int, kernel: Int, stride: Int = 1,
-        padding: Int, endPadding: Int? = nil, wrapsColumns: Bool = false, order: ChannelOrder = .unchanged,
+        padding: Int? = nil, endPadding: Int? = nil, wrapsColumns: Bool = false, order: ChannelOrder = .unchanged,
         startsAtZero: Bool = false, isMatrix: Bool = false
     ) {
         precondition(!isMatrix || kernel == 1, "ConvolutionLayer \(name): a matrix for a kernel of \(kernel)")
@@ -26,7 +26,7 @@ package struct ConvolutionLayer: Sendable {
         let start: Initializer = startsAtZero ? .zeros : .uniform(bound: bound)
         weight = layout.add(name + ".weight", [outputs, inputs] + (isMatrix ? [] : [kernel, kernel]), start)
         bias = layout.add(name + ".bias", [outputs], start)
-        (self.stride, self.padding, self.endPadding, self.order) = (stride, padding, endPadding, order)
+        (self.stride, self.padding, self.endPadding, self.order) = (stride, padding ?? kernel / 2, endPadding, order)
         self.wrapsColumns = wrapsColumns
     }
 

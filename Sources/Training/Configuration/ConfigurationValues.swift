@@ -225,7 +225,7 @@ package struct ArrayNames: ConfigurationValue, ExpressibleByArrayLiteral {
     package var yaml: String { names.count > 1 ? names.yaml : (names.first ?? "").yaml }
 }
 
-extension EvaluationConfiguration.StudentWeights: ConfigurationValue {
+extension ExportedValues: ConfigurationValue {
     package static var kind: String { "average, best, raw or a decay" }
 
     package init?(node: Node) {
@@ -239,12 +239,5 @@ extension EvaluationConfiguration.StudentWeights: ConfigurationValue {
         }
     }
 
-    package var yaml: String {
-        switch self {
-        case .average: "average"
-        case .best: "best"
-        case .raw: "raw"
-        case .furtherAverage(let decay): decay.yaml
-        }
-    }
+    package var yaml: String { if case .furtherAverage(let decay) = self { decay.yaml } else { name } }
 }

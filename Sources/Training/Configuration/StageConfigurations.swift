@@ -153,20 +153,8 @@ package struct EvaluationConfiguration: Sendable, Equatable {
     /// Images generated at a time by one rank.
     package var batch = 125
 
-    /// A set of the student's weights.
-    package enum StudentWeights: Sendable, Equatable {
-        /// The moving average of `distil.emaDecay`.
-        case average
-        /// The average that `distil.keepsBest` has kept.
-        case best
-        /// The trained weights themselves.
-        case raw
-        /// One of the averages of `distil.emaFurtherDecays`.
-        case furtherAverage(decay: Double)
-    }
-
     /// The student's weights that draw the sample grids and are evaluated.
-    package var student = StudentWeights.average
+    package var student = ExportedValues.average
 
     /// The number of the student's updates between two evaluations during training. Each takes place at the next
     /// checkpoint, and one at the last checkpoint. 0: none.

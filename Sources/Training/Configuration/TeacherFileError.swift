@@ -3,7 +3,7 @@ package import DMDFiles
 package import DMDPublished
 
 /// Why the teacher that `teacher.weights` names cannot be used.
-package enum TeacherFileError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum TeacherFileError: ErrorWithExitStatus, Equatable {
     /// The file cannot be read, is damaged, or holds another network's weights.
     case unusable(CheckpointError)
     /// The same for a folder.

@@ -96,24 +96,15 @@ package struct ProgressReport: Sendable {
     /// What it does next.
     package var phase: Phase
     /// The measurements of the last completed step. Only those of rank 0 are kept.
-    package var metrics: [(name: String, value: Double)]
+    package var metrics: [(name: String, value: Double)] = []
     /// Images consumed by the last step on all ranks together.
-    package var images: Int
+    package var images = 0
     /// The time in which this rank computed a microbatch of that step.
     package var microbatchSeconds: Double?
-
-    /// Creates a report; see the properties for the meaning of each argument.
-    package init(
-        stage: String, step: Int, totalSteps: Int, phase: Phase, metrics: [(name: String, value: Double)] = [],
-        images: Int = 0, microbatchSeconds: Double? = nil
-    ) {
-        (self.stage, self.step, self.totalSteps) = (stage, step, totalSteps)
-        (self.phase, self.metrics, self.images, self.microbatchSeconds) = (phase, metrics, images, microbatchSeconds)
-    }
 }
 
 /// Why a worker cannot go on, or a checkpoint was not made.
-package enum ControlError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum ControlError: ErrorWithExitStatus, Equatable {
     /// The coordinator has not answered for this many seconds.
     case coordinatorLost(endpoint: String, seconds: Int)
     /// The coordinator has begun a later launch.

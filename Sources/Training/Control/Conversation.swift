@@ -126,9 +126,7 @@ package struct Conversation {
             supersession = reason
         case .refused(let reason):
             // Questions are answered in order, except those about checkpoints. Those are never refused.
-            if let first = questions.first(where: { !$0.message.isCheckpoint }) {
-                settle(first.message, .failed(reason))
-            }
+            settleFirst(.failed(reason)) { !$0.isCheckpoint }
         case .stageBegun(let stage):
             settleFirst(.done) { if case .beginStage(let asked) = $0 { asked.name == stage } else { false } }
         case .plan(let window):
@@ -167,11 +165,7 @@ package struct Conversation {
 
     private mutating func settleFirst(_ answer: Answer, where matches: (WorkerMessage) -> Bool) {
         // An answer that fits no question is the second answer to one that was asked twice.
-        guard let question = questions.first(where: { matches($0.message) }) else { return }
-        settle(question.message, answer)
-    }
-
-    private mutating func settle(_ message: WorkerMessage, _ answer: Answer) {
+        guard let message = questions.map(\.message).first(where: matches) else { return }
         questions.removeAll { $0.message == message }
         answers.append((message, answer))
     }

@@ -19,11 +19,6 @@ package final class CoordinatorLink: ControlLink, RunControl {
         package var rank: Int
         /// How many ranks there are.
         package var rankCount: Int
-
-        /// Creates an identity; see the properties for the meaning of each argument.
-        package init(launchNumber: Int, rank: Int, rankCount: Int) {
-            (self.launchNumber, self.rank, self.rankCount) = (launchNumber, rank, rankCount)
-        }
     }
 
     /// How long a request waits for a coordinator that does not answer, seconds.
@@ -68,7 +63,7 @@ package final class CoordinatorLink: ControlLink, RunControl {
     deinit { close() }
 
     package func beginStage(_ stage: StageDeclaration) throws(ControlError) {
-        _ = try request(.beginStage(stage: stage))
+        try tell(.beginStage(stage: stage))
         ask(.planRequest(stage: stage.name, firstStep: stage.startStep))
     }
 
@@ -117,14 +112,17 @@ package final class CoordinatorLink: ControlLink, RunControl {
         }
     }
 
-    package func tell(_ message: WorkerMessage) throws(ControlError) { _ = try request(message) }
+    package func tell(_ message: WorkerMessage) throws(ControlError) {
+        ask(message)
+        _ = try answer(to: message)
+    }
 
     package var isStopAsked: Bool { conversation.withLock(\.isStopAsked) }
 
     package func leave(_ ending: WorkerEnding) throws(ControlError) {
         // The coordinator asked for the stop, so it needs no message.
         guard ending == .finished else { return }
-        _ = try request(.finished)
+        try tell(.finished)
         close()
     }
 
@@ -134,11 +132,6 @@ package final class CoordinatorLink: ControlLink, RunControl {
         // If the coordinator does not get this message, it still learns the exit code of mpirun.
         _ = conversation.wait(seconds: 1) { $0.takeAnswer(to: message) }
         close()
-    }
-
-    private func request(_ message: WorkerMessage) throws(ControlError) -> Conversation.Answer {
-        ask(message)
-        return try answer(to: message)
     }
 
     private func ask(_ message: WorkerMessage) {

@@ -31,9 +31,6 @@ package struct ProgressLedger {
     /// True if there are metrics that no heartbeat has contained yet.
     var hasMetrics: Bool { !heartbeat.metrics.isEmpty }
 
-    /// Completed steps per second, as the last heartbeat stated.
-    var stepsPerSecond: Double { heartbeat.stepsPerSecond }
-
     /// Takes in a report.
     package mutating func add(_ report: ProgressReport, at now: Double) {
         if report.stage != heartbeat.stage { beginStage(report.stage) }

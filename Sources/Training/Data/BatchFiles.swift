@@ -256,7 +256,7 @@ package struct BatchFiles: Sendable {
 }
 
 /// An error about images that belong to another run.
-package enum BatchFilesError: ErrorWithExitStatus, Sendable, Equatable, CustomStringConvertible {
+package enum BatchFilesError: ErrorWithExitStatus, Equatable {
     /// A file was made with another teacher, seed, autoencoder or similar.
     case madeOtherwise(path: String, what: String, found: String, wanted: String)
 

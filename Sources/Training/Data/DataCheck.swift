@@ -1,3 +1,4 @@
+package import DMDCoordination
 import DMDFiles
 
 /// Checks whether a teacher can learn from a data set.
@@ -89,20 +90,10 @@ package struct Finding: Encodable, Sendable, Equatable {
     /// The measured value, and its bound.
     package let measured: String
     /// The advice; nil if nothing needs to be done, or if the measured value is an error that already says it.
-    package let advice: String?
+    @OrNull package var advice: String?
 
     package init(_ outcome: Outcome, _ name: String, _ measured: String, advice: String? = nil) {
-        (self.outcome, self.name, self.measured, self.advice) = (outcome, name, measured, advice)
+        (self.outcome, self.name, self.measured) = (outcome, name, measured)
+        self.advice = advice
     }
-
-    // Unknown values are written as null, so that scripts find every key.
-    package func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(outcome, forKey: .outcome)
-        try container.encode(name, forKey: .name)
-        try container.encode(measured, forKey: .measured)
-        try container.encode(advice, forKey: .advice)
-    }
-
-    private enum CodingKeys: String, CodingKey { case outcome, name, measured, advice }
 }

@@ -36,9 +36,7 @@ struct DataFiles: Codable, Equatable {
     }
 
     func write(to path: String) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
-        try AtomicFile.write([UInt8](encoder.encode(self)), to: path)
+        try AtomicFile.write(JSONEncoder.sorted([.prettyPrinted, .withoutEscapingSlashes]).text(of: self), to: path)
     }
 
     /// Compares the files of a key with those at `path`. Returns the path of the first one that has changed, and whether any of

@@ -1,7 +1,7 @@
 package import DMDCoordination
 
 /// The data set does not fit the configuration.
-package struct DataMismatch: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+package struct DataMismatch: ErrorWithExitStatus {
     private let found: String, wanted: String, cure: String
 
     package init(

@@ -47,7 +47,7 @@ extension DataKind {
 }
 
 /// A run that has not prepared its data yet.
-package struct UnpreparedData: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+package struct UnpreparedData: ErrorWithExitStatus {
     package var exitStatus: ExitStatus { .inputMissing }
 
     package var description: String {

@@ -97,11 +97,11 @@ struct PairSource {
         let published = configuration.teacher.model.map {
             RunCache(configuration).sha256(of: "teacher", at: $0.path) { teacher.weights.sha256 }
         }
-        var identity = PairIdentity(
+        let identity = PairIdentity(
             teacher: published ?? teacher.weights.sha256, heunSteps: settings.pairHeunSteps,
-            laterSigmas: Array(settings.studentSigmas.dropFirst()), guidance: settings.teacherGuidance,
+            sampler: configuration.teacher.sampler, laterSigmas: Array(settings.studentSigmas.dropFirst()),
+            guidance: settings.teacherGuidance,
             captions: network.readsCaptions ? examples.captionsSHA256 : nil, seed: seed)
-        identity.sampler = configuration.teacher.sampler
         files =
             BatchFiles(
                 folder: RunFolderLayout(configuration.run.folder).pairs, origin: identity.metadata,
@@ -151,19 +151,11 @@ package struct PairIdentity: Sendable, Equatable {
     /// The noise levels of the student's later calls.
     package let laterSigmas: [Double]
     /// Scale of the teacher's guidance.
-    package let guidance: Double
+    package var guidance = 1.0
     /// SHA-256 of the captions that the pairs are drawn from; nil for labels.
-    package let captions: String?
+    package var captions: String?
     /// Seed of the noise.
     package let seed: UInt64
-
-    package init(
-        teacher: String, heunSteps: Int, laterSigmas: [Double] = [], guidance: Double = 1, captions: String? = nil,
-        seed: UInt64
-    ) {
-        (self.teacher, self.heunSteps, self.laterSigmas) = (teacher, heunSteps, laterSigmas)
-        (self.guidance, self.captions, self.seed) = (guidance, captions, seed)
-    }
 
     /// True for the metadata of pairs that the same teacher made with other settings.
     func hasOtherSettings(_ stored: [String: String]) -> Bool {

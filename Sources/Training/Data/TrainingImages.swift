@@ -74,12 +74,13 @@ package struct TrainingImages: Sendable {
 }
 
 extension LabelledImages {
-    /// The images as a tensor `[N, H, W, C]`, and what is known about them.
+    /// The examples as a tensor, and what is known about them. Kernels take four axes: pictures are `[N, H, W, C]`, and all
+    /// else is `[N, 1, 1, numbers]`.
     package var batch: (images: Tensor, condition: Condition) {
-        (
-            Tensor(pixels, Shape(count, height, width, channels)),
-            Condition(
-                labels: labels, numbers: numbers, captions: captions, texts: encodedCaptions?.texts)
+        let sizes = shape.pictureSide == nil ? [1, 1, shape.count] : shape.sizes
+        return (
+            Tensor(pixels, Shape([count] + sizes)),
+            Condition(labels: labels, numbers: numbers, captions: captions, texts: encodedCaptions?.texts)
         )
     }
 }

@@ -120,7 +120,7 @@ package final class EvaluationStage {
     /// Rows that the ranks make in turns, with progress. If a batch fails, all ranks try it again, so that all throw. Collective.
     func rows(_ count: Int, width: Int, batch: Int? = nil, make: (Range<Int>) throws -> [Float]) throws -> [Float] {
         let size = batch ?? configuration.evaluate.batch
-        var rows = try ranks.rows(count, width: width, batch: size, report: { advance(by: $1) }) { range in
+        var rows = try ranks.rows(count, width: width, batch: size, report: { advance(by: $0) }) { range in
             (try? make(range)) ?? [Float](repeating: .nan, count: range.count * width)
         }
         for start in stride(from: 0, to: count, by: size) where rows[start * width].isNaN {
@@ -249,16 +249,12 @@ package protocol EvaluationResult: Encodable, Sendable {
 }
 
 extension EvaluationResult {
-    /// The text of `evaluation.json`: keys sorted, one per line, and a line end at the end.
+    /// The text of `evaluation.json`: keys in snake case and sorted, one per line, and a line end at the end.
     ///
     /// Traps: if a figure is not finite.
     package var json: String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        do {
-            return String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
-        } catch {
-            preconditionFailure("evaluation result cannot be JSON: \(error)")
-        }
+        let encoder = JSONEncoder.sorted([.prettyPrinted, .withoutEscapingSlashes])
+        encoder.keyEncodingStrategy = .convertToSnakeCase
+        return encoder.text(of: self) + "\n"
     }
 }

@@ -49,8 +49,7 @@ final class InLoopMeasurement {
         let labels = requestedClasses(
             configuration.evaluate.inLoopImages, like: images.source.labels, classes: configuration.network.classes)
         let rows = try ranks.drawnRows(
-            Condition(labels: labels), width: judge.generatedWidth, judge.describeGenerated,
-            report: { _, _ in report() }
+            Condition(labels: labels), width: judge.generatedWidth, judge.describeGenerated, report: report
         ) { stage.sampler.sample(student, condition: $0, noise: $1) }
         let generated = DescribedImages(labels: labels, rows: rows, judge: judge)
         let statistics = try dataStatistics ?? judge.describeData(images, ranks).statistics

@@ -23,9 +23,10 @@ package struct Judge {
         let (features, logits) = classifier.describe(images, weights)
         let measures = observables.values(images)
         let count = images.shape[0]
-        return (0..<count).flatMap { n in
-            [features, logits, measures].flatMap { all in
-                all[n * all.count / count..<(n + 1) * all.count / count]
+        return (0..<count).flatMap { n -> [Float] in
+            [features, logits, measures].flatMap { (all: [Float]) -> ArraySlice<Float> in
+                let width = all.count / count
+                return all.dropFirst(n * width).prefix(width)
             }
         }
     }
@@ -102,17 +103,13 @@ package struct DescribedImages {
     }
 
     package var statistics: FeatureStatistics {
-        var statistics = FeatureStatistics(featureCount: ImageClassifier.featureCount)
-        statistics.add(rows.indices.flatMap(features))
-        return statistics
+        FeatureStatistics(rows.indices.flatMap(features), featureCount: ImageClassifier.featureCount)
     }
 
     /// The share of these images that the classifier assigns to their class; of all images if `indices` is nil.
     package func agreement(of indices: [Int]? = nil) -> Double {
         let indices = indices ?? Array(rows.indices)
-        var agreement = ClassAgreement(classes: classes)
-        agreement.add(requested: indices.map { labels[$0] }, logits: indices.flatMap(logits))
-        return agreement.share
+        return classAgreement(requested: indices.map { labels[$0] }, logits: indices.flatMap(logits))
     }
 
     /// ``agreement(of:)`` of generated images. Nil if no class was asked for.

@@ -1,6 +1,7 @@
 package import DMDDiffusion
 package import DMDEvaluation
-package import DMDModels
+package import DMDFiles
+import DMDModels
 import DMDPublished
 package import DMDTensors
 

@@ -14,10 +14,7 @@ package struct Judgement: Codable, Sendable, Equatable {
         /// On one rank. It stays out of `evaluation.json`, which is the same whenever a run is repeated.
         var secondsPerExample = 0.0
 
-        private enum CodingKeys: String, CodingKey {
-            case role, verdict
-            case networkCalls = "network_calls"
-        }
+        private enum CodingKeys: String, CodingKey { case role, verdict, networkCalls }
     }
 
     /// `otherData` is the verdict on real examples, which shows what chance alone gives.
@@ -28,11 +25,6 @@ package struct Judgement: Codable, Sendable, Equatable {
     package let copies: Copies?
     /// The student, and then the teacher with more and more calls. All are judged alike, on fewer examples.
     package let comparison: [Generator]
-
-    private enum CodingKeys: String, CodingKey {
-        case student, teacher, examples, copies, comparison
-        case otherData = "other_data"
-    }
 
     /// Takes over the findings of certificates on `count` examples, which then follow the verdicts.
     package mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int)

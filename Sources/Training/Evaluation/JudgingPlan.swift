@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDEvaluation
-package import DMDModels
+package import DMDFiles
+import DMDModels
 import DMDPublished
 import DMDTensors
 

@@ -1,6 +1,6 @@
 import DMDEvaluation
 package import DMDFiles
-package import DMDModels
+import DMDModels
 package import DMDRuns
 
 /// Shows maps and volumes as pictures. Three channels are colours, others get a row each. A volume is averaged over its second axis.

@@ -1,7 +1,7 @@
 package import DMDCoordination
 
 /// A result with a number that is not finite. The same run would give it again.
-package struct NotFinite: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+package struct NotFinite: ErrorWithExitStatus {
     package let description: String
     package var exitStatus: ExitStatus { .badData }
 

@@ -60,8 +60,6 @@ package final class PretrainedJudge {
     }
 
     private func statistics(_ features: [Float]) -> FeatureStatistics {
-        var statistics = FeatureStatistics(featureCount: featureCount)
-        statistics.add(features)
-        return statistics
+        FeatureStatistics(features, featureCount: featureCount)
     }
 }

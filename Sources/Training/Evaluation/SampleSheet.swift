@@ -63,16 +63,10 @@ package struct SampleWriter {
         let reasons = try communicator.gather(Array(reason.utf8))
         guard reason.isEmpty else { return decoded }
         if let other = reasons.first(where: { !$0.isEmpty }) {
-            return .failure(Undecoded(description: String(decoding: other, as: UTF8.self)))
+            return .failure(CommandFailure(.badData, String(decoding: other, as: UTF8.self)))
         }
         let all = bytes.flatMap { $0.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) } }
         return .success(Tensor(all, Shape([communicator.rank == 0 ? count : 0] + pictures.shape.list.dropFirst())))
-    }
-
-    /// The reason why another rank's samples have not become pictures.
-    private struct Undecoded: ErrorWithExitStatus, CustomStringConvertible {
-        let description: String
-        var exitStatus: ExitStatus { .badData }
     }
 
     /// Writes `samples/NAME.png`, and returns it with a caption for the report.

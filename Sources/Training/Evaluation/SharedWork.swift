@@ -15,7 +15,7 @@ package struct SharedWork {
     /// Returns `count` rows of `width` values, the same on all ranks. `report` is called for every batch, also for those
     /// that other ranks make. Collective.
     package func rows(
-        _ count: Int, width: Int, batch: Int? = nil, report: (_ batch: Int, _ images: Int) -> Void = { _, _ in },
+        _ count: Int, width: Int, batch: Int? = nil, report: (_ images: Int) -> Void = { _ in },
         make: (Range<Int>) throws -> [Float]
     ) throws -> [Float] {
         let size = batch ?? configuration.evaluate.batch
@@ -25,7 +25,7 @@ package struct SharedWork {
             if batch % communicator.size == communicator.rank {
                 rows.replaceSubrange(range.lowerBound * width..<range.upperBound * width, with: try make(range))
             }
-            report(batch, range.count)
+            report(range.count)
         }
         // Every row is zero on all ranks but one, so the sum is exact.
         try rows.withUnsafeMutableBufferPointer { try communicator.allReduceSum($0) }
@@ -53,13 +53,12 @@ package struct SharedWork {
     /// The noise of an example depends only on the seed and on its place. Collective.
     func drawnRows(
         _ condition: Condition, width: Int, _ describe: (Tensor) -> [Float],
-        report: (_ batch: Int, _ images: Int) -> Void,
-        generate: BatchedDrawing.Generator
+        report: () -> Void, generate: BatchedDrawing.Generator
     ) throws -> [Float] {
         let drawing = BatchedDrawing(
             Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise,
             batch: configuration.evaluate.batch)
-        return try rows(condition.count, width: width, report: report) {
+        return try rows(condition.count, width: width, report: { _ in report() }) {
             describe(drawing.images($0, of: condition, generate))
         }
     }

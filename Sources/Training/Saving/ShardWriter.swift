@@ -62,7 +62,7 @@ final class ShardWriter {
         outcome.withLock { $0 = nil }
         let (owners, copies, write, outcome) = (writers[communicator.rank], copies, write, outcome)
         Thread.detachNewThread {
-            let result = Result { () throws(CheckpointError) in
+            do {
                 var files: [Int: FileFingerprint] = [:]
                 var seconds = WritingSeconds()
                 for (owner, copy) in zip(owners, copies) {
@@ -70,13 +70,10 @@ final class ShardWriter {
                     files[owner] = file
                     seconds = seconds + taken
                 }
-                return Outcome.written(files, seconds)
-            }
-            outcome.withLock {
-                switch result {
-                case .success(let written): $0 = written
-                case .failure(let error): $0 = .failed("\(error)")
-                }
+                let written = Outcome.written(files, seconds)
+                outcome.withLock { $0 = written }
+            } catch {
+                outcome.withLock { $0 = .failed("\(error)") }
             }
         }
     }

@@ -68,9 +68,7 @@ package final class BestStudent {
         defer { seenUpdates = updates }
         guard isLast || updates > seenUpdates && updates.isMultiple(of: interval) else { return nil }
         let student = try steps.whole(stage.average, of: 0)
-        let values = try ranks.drawnRows(
-            condition, width: observables.count, \.elements, report: { _, _ in report() }
-        ) {
+        let values = try ranks.drawnRows(condition, width: observables.count, \.elements, report: report) {
             let values = observables.values(of: stage.sampler.sample(student, condition: $0, noise: $1), $0)
             return Tensor(values, Shape($0.count, observables.count))
         }

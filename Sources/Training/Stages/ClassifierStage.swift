@@ -37,8 +37,6 @@ package final class ClassifierStage: TrainingStage {
         ]
     }
 
-    package func updates(of kind: StepKind) -> [Int] { [0] }
-
     package func accumulate(
         network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {

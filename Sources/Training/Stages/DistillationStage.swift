@@ -33,7 +33,7 @@ package final class DistillationStage: TrainingStage {
     let observables: RealObservables?
     private var shares: GradientShares
     private var leastDistance: Double?, bestUpdates: Double?
-    private let evaluated: EvaluationConfiguration.StudentWeights
+    private let evaluated: ExportedValues
 
     /// The targets of the regression loss, and the distance between them and the student's images.
     package struct Regression {
@@ -62,7 +62,7 @@ package final class DistillationStage: TrainingStage {
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
         regression: Regression? = nil, observables: RealObservables? = nil,
-        evaluated: EvaluationConfiguration.StudentWeights = .average, seed: UInt64,
+        evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)

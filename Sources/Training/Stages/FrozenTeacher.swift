@@ -76,7 +76,7 @@ package struct StoredTeacher {
 }
 
 /// A run folder that has no teacher yet.
-package struct MissingTeacher: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+package struct MissingTeacher: ErrorWithExitStatus {
     let folder: String
 
     package var description: String {

@@ -1,5 +1,6 @@
 package import DMDCoordination
 import DMDDiffusion
+import DMDFiles
 import DMDKernels
 import DMDModels
 package import DMDTensors
@@ -56,8 +57,6 @@ package final class ImitationStage: TrainingStage {
                 learningRate: settings.learningRateSchedule, averageKeep: 0, metricNames: ["loss"])
         ]
     }
-
-    package func updates(of kind: StepKind) -> [Int] { [0] }
 
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor

@@ -41,8 +41,6 @@ package final class TeacherStage: TrainingStage {
         ]
     }
 
-    package func updates(of kind: StepKind) -> [Int] { [0] }
-
     package func accumulate(
         network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {

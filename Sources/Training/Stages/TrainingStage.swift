@@ -11,28 +11,17 @@ package struct TrainedNetwork {
     package let learningRate: LearningRateSchedule
     /// The optimiser whose updates set the decay of the learning rate. Nil means the network's own. Another one is
     /// needed if the number of the network's updates is not known in advance.
-    package let decayPace: NetworkOptimizer?
+    package var decayPace: NetworkOptimizer?
     /// The share of the moving average kept at an update.
     package let averageKeep: Float
     /// True if less is kept while the updates are few: see ``nextAverageKeep``.
-    let rampsAverage: Bool
+    var rampsAverage = false
     /// A set of its weights that the stage has chosen to keep. Checkpoints have it.
-    let best: OwnedValues?
+    var best: OwnedValues?
     /// Another network that moves a share of the way to this one after each update.
-    let follower: (weights: NetworkWeights, share: Float)?
+    var follower: (weights: NetworkWeights, share: Float)?
     /// The names of the metrics that each microbatch measures, in the order of their sums.
     package let metricNames: [String]
-
-    package init(
-        name: String, optimizer: NetworkOptimizer, learningRate: LearningRateSchedule,
-        decayPace: NetworkOptimizer? = nil, averageKeep: Float, rampsAverage: Bool = false, best: OwnedValues? = nil,
-        follower: (weights: NetworkWeights, share: Float)? = nil, metricNames: [String]
-    ) {
-        self.follower = follower
-        (self.name, self.optimizer, self.metricNames) = (name, optimizer, metricNames)
-        (self.learningRate, self.decayPace) = (learningRate, decayPace)
-        (self.averageKeep, self.rampsAverage, self.best) = (averageKeep, rampsAverage, best)
-    }
 
     /// The learning rate of the next update.
     var nextLearningRate: Float {
@@ -77,6 +66,7 @@ package protocol TrainingStage: AnyObject {
 
     /// The networks, by index, that a step of this kind updates, in order. A gradient must not read a network that the step
     /// has updated before, unless it is that network's follower: the update may still be under way.
+    /// By default, a step updates the first network.
     func updates(of kind: StepKind) -> [Int]
 
     /// Computes one microbatch of one update.
@@ -154,6 +144,8 @@ extension TrainingStage {
         get { [:] }
         set {}
     }
+
+    package func updates(of kind: StepKind) -> [Int] { [0] }
 
     package func didUpdate(network: Int, metrics: [String: Double]) {}
 

@@ -132,7 +132,7 @@ extension Worker {
 }
 
 /// Why a worker cannot go on.
-package enum WorkerError: ErrorWithExitStatus, Sendable, CustomStringConvertible {
+package enum WorkerError: ErrorWithExitStatus {
     /// Machines do not see what rank 0 writes in the run folder.
     case folderNotShared(String, by: String, writtenOn: String)
     /// Ranks see different checkpoints: the run folder is not shared between the hosts.

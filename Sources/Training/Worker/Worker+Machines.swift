@@ -4,6 +4,7 @@ import DMDRuns
 import DMDTensors
 import Foundation
 import Glibc
+import Logging
 
 extension Worker {
     /// True if a file that another machine has written shows within ten seconds.
@@ -60,23 +61,14 @@ extension Worker {
             weights.layout, precision: weights.precision,
             values: Tensor(storage, offset: 0, shape: weights.values.shape))
     }
-}
 
-/// The place of a rank, which it reports once at its start. Too few cores for its threads is the most common cause of a
-/// slow run.
-struct Placement: CustomStringConvertible {
-    private let rank: Int, ranks: Int, threads: Int
-    private let precision: PrecisionConfiguration
-
-    init(rank: Int, of ranks: Int, threads: Int, _ precision: PrecisionConfiguration) {
-        (self.rank, self.ranks, self.threads, self.precision) = (rank, ranks, threads, precision)
-    }
-
-    var description: String {
+    /// Logs the place of this rank, once at its start. Too few cores for its threads is the most common cause of a slow run.
+    func reportPlacement(_ precision: PrecisionConfiguration) {
+        let (rank, ranks, threads) = (communicator.rank, communicator.size, configuration.launch.threadsPerRank)
         let roles = [("teacher", precision.teacher), ("student", precision.student), ("critic", precision.critic)]
             .map { "\($0) \($1.rawValue)" }.joined(separator: ", ")
-        return "rank \(rank) of \(ranks) on \(ProcessInfo.processInfo.hostName): \(threads) threads, may run on cores "
-            + "\(allowedCores), \(Processor.builtFor); \(roles)"
+        let place = "rank \(rank) of \(ranks) on \(ProcessInfo.processInfo.hostName)"
+        logger.info("\(place): \(threads) threads, may run on cores \(allowedCores), \(Processor.builtFor); \(roles)")
     }
 
     /// The cores the process may run on, as the kernel lists them: `0-1,4`.

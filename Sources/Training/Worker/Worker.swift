@@ -99,6 +99,7 @@ package final class Worker {
         guard plan.names != [RunStage.prepare.rawValue] else { return .finished }
         let images = TrainingImages(examples, seed: seed)
         let precision = try agreedPrecision()
+        reportPlacement(precision)
         let factory = StageFactory(kind, precision: precision, rank: communicator.rank, of: communicator.size)
 
         guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
@@ -191,13 +192,6 @@ package final class Worker {
     /// The configured precision. All ranks must compute alike, so all use float32 if the processor of one rank has no
     /// bfloat16 instructions.
     private func agreedPrecision() throws -> PrecisionConfiguration {
-        let precision = try sharedPrecision()
-        let threads = configuration.launch.threadsPerRank
-        logger.info("\(Placement(rank: communicator.rank, of: communicator.size, threads: threads, precision))")
-        return precision
-    }
-
-    private func sharedPrecision() throws -> PrecisionConfiguration {
         guard configuration.precision.usesBFloat16 else { return configuration.precision }
         var lacking: [Float] = [NetworkDevice.hasBFloat16 ? 0 : 1]
         try lacking.withUnsafeMutableBufferPointer { try communicator.allReduceSum($0) }

@@ -204,14 +204,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// The transform as JSON, always the same text.
     package var json: String { String(decoding: jsonData, as: UTF8.self) }
 
-    package var jsonData: Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        guard let data = try? encoder.encode(self) else {
-            preconditionFailure("ArrayTransform: a number is not finite")
-        }
-        return data
-    }
+    package var jsonData: Data { Data(JSONEncoder.sorted().text(of: self).utf8) }
 
     /// An example's numbers in the order of the detector's cells: layer, angle, radius.
     package func inDetectorOrder<Number>(_ example: [Number]) -> [Number] { cellPlaces?.map { example[$0] } ?? example }

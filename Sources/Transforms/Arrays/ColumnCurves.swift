@@ -1,3 +1,4 @@
+import DMDFiles
 import DMDModels
 import DMDTensors
 import Foundation
@@ -177,9 +178,9 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
     }
 
     /// ``decoded(_:sigmaData:)`` as operations that other programs do, in float64.
-    func decoded(_ row: StudentGraph.Value, sigmaData: Float, _ graph: inout StudentGraph) -> StudentGraph.Value {
-        let (columns, segments) = (columns.numbers, segments.numbers)
-        let z = graph(.divide, graph.converted(row, toFloat64: true), sigmaData)
+    func decoded(_ row: GraphValue, sigmaData: Float) -> GraphValue {
+        let (columns, segments, graph) = (columns.numbers, segments.numbers, row.graph)
+        let z = row.converted(toFloat64: true) / sigmaData
         // A binary search in each column's segments.
         var place = graph.constant(float64: columns.map { Double($0.first) })
         let (last, boundaries) = (columns.map { Double($0.last) }, segments.indices.map(boundary))
@@ -187,34 +188,31 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         if longest > 0 {
             let (last, boundaries) = (graph.constant(float64: last), graph.constant(float64: boundaries))
             for bit in (0..<Int.bitWidth - longest.leadingZeroBitCount).reversed() {
-                let next = graph(.minimum, graph(.add, place, Float(1 << bit)), last)
-                place = graph.chosen(
-                    graph(.step, graph(.subtract, z, graph.entries(boundaries, at: next))), next, place)
+                let next = (place + Float(1 << bit)).atMost(last)
+                place = (z - boundaries[next]).step.choosing(next, else: place)
             }
         }
-        func own(_ number: (Segment, Column) -> Double) -> StudentGraph.Value {
+        func own(_ number: (Segment, Column) -> Double) -> GraphValue {
             let table = columns.flatMap { column in column.places.map { number(segments[$0], column) } }
-            return graph.entries(graph.constant(float64: table), at: place)
+            return graph.constant(float64: table)[place]
         }
         let (start, inverseWidth) = (own { segment, _ in segment.start }, own { segment, _ in segment.inverseWidth })
         let (first, span) = (own { $1.warped($0.low) }, own { $1.warped($0.high) - $1.warped($0.low) })
         let (low, high) = (own { segment, _ in segment.low }, own { segment, _ in segment.high })
-        let share = graph(.minimum, graph(.maximum, graph(.multiply, graph(.subtract, z, start), inverseWidth), 0), 1)
-        var value = graph(.add, first, graph(.multiply, span, share))
+        let share = ((z - start) * inverseWidth).atLeast(0).atMost(1)
+        var value = first + span * share
         if columns.contains(where: { $0.floor > 0 }) {
             let isWarped = graph.constant(float64: columns.map { $0.floor > 0 ? 1 : 0 })
-            let exponent = graph(.absolute, graph(.multiply, value, isWarped))
-            let size = graph(
-                .multiply, graph.constant(float64: columns.map(\.floor)),
-                graph(.subtract, graph(.exponential, exponent), 1))
-            value = graph.chosen(isWarped, graph.chosen(graph(.step, value), size, graph(.multiply, size, -1)), value)
+            let exponent = (value * isWarped).absolute
+            let size = graph.constant(float64: columns.map(\.floor)) * (exponent.exponential - 1)
+            value = isWarped.choosing(value.step.choosing(size, else: size * -1), else: value)
         }
         if columns.contains(where: { $0.stepsPerUnit > 0 }) {
             let steps = graph.constant(float64: columns.map { max(1, $0.stepsPerUnit) })
-            let rounded = graph(.divide, graph(.floor, graph(.add, graph(.multiply, value, steps), 0.5)), steps)
-            value = graph.chosen(graph.constant(float64: columns.map { min(1, $0.stepsPerUnit) }), rounded, value)
+            let rounded = (value * steps + 0.5).floor / steps
+            value = graph.constant(float64: columns.map { min(1, $0.stepsPerUnit) }).choosing(rounded, else: value)
         }
-        return graph(.minimum, graph(.maximum, value, low), high)
+        return value.atLeast(low).atMost(high)
     }
 }
 

@@ -66,23 +66,21 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
     }
 
     /// ``narrowed(_:)`` as operations that other programs do.
-    func narrowed(_ value: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
+    func narrowed(_ value: GraphValue) -> GraphValue {
         var number = value
         switch form {
         case .plain: break
         case .shifted(let origin, let unit, let isCompressed):
-            number = graph(
-                .divide, graph(.subtract, value, graph.constant(float64: [origin])), graph.constant(float64: [unit]))
+            number = (value - origin) / unit
             guard isCompressed else { break }
-            let size = graph(.logarithm, graph(.add, graph(.absolute, number), 1))
-            number = graph.chosen(graph(.step, number), size, graph(.multiply, size, -1))
-        case .logarithm: number = graph(.logarithm, value)
+            let size = (number.absolute + 1).logarithm
+            number = number.step.choosing(size, else: size * -1)
+        case .logarithm: number = value.logarithm
         case .classes(let count):
-            let distances = graph(
-                .absolute, graph(.subtract, value, graph.constant(float64: (0..<count).map(Double.init))))
-            number = graph(.step, graph(.multiply, distances, -1))
+            let distances = (value - (0..<count).map(Double.init)).absolute
+            number = (distances * -1).step
         }
-        return graph.converted(number, toFloat64: false)
+        return number.converted(toFloat64: false)
     }
 }
 

@@ -77,20 +77,20 @@ package struct Whitening: Sendable, Equatable, Codable {
     func gradient(ofRestored gradient: [Float]) -> [Float] { filtered(zip(gradient, scales.numbers).map(/), /) }
 
     /// ``restored(_:)`` as operations that other programs do.
-    func restored(_ whitened: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-        func turned(_ x: StudentGraph.Value, back: Bool, _ graph: inout StudentGraph) -> StudentGraph.Value {
+    func restored(_ whitened: GraphValue) -> GraphValue {
+        func turned(_ x: GraphValue, back: Bool) -> GraphValue {
             // Each round turns the last dimension, and then makes it the first.
             zip(sizes, bases).reversed().reduce(x) { x, axis in
                 let (size, basis) = (axis.0, axis.1.numbers)
                 let matrix =
                     back ? Self.transposition(rows: size, columns: size).map { basis.isEmpty ? 0 : basis[$0] } : basis
-                let y = basis.isEmpty ? x : graph.linear(x, weight: Tensor(matrix, Shape(size, size)), bias: nil)
-                return size == x.count ? y : graph.picked(y, Self.transposition(rows: x.count / size, columns: size))
+                let y = basis.isEmpty ? x : x.linear(weight: Tensor(matrix, Shape(size, size)))
+                return size == x.count ? y : y[Self.transposition(rows: x.count / size, columns: size)]
             }
         }
-        let patterns = graph(.divide, turned(whitened, back: false, &graph), graph.constant(gains.numbers))
-        let scaled = graph(.subtract, turned(patterns, back: true, &graph), graph.constant(offsets.numbers))
-        return graph(.divide, scaled, graph.constant(scales.numbers))
+        let patterns = turned(whitened, back: false) / gains.numbers
+        let scaled = turned(patterns, back: true) - offsets.numbers
+        return scaled / scales.numbers
     }
 
     @inline(always)

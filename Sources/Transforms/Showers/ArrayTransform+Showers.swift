@@ -85,16 +85,15 @@ extension ArrayTransform {
     /// ``drawn(_:conditions:sigmaData:)`` before its scale, and ``known(conditions:drawn:sigmaData:)``, as operations. `noise` is all of
     /// the first call, and `encoded` are the conditions as a network reads them. Nil if nothing is drawn.
     func drawn(
-        _ noise: StudentGraph.Value, _ conditions: StudentGraph.Value, encoded: StudentGraph.Value?,
-        _ graph: inout StudentGraph
-    ) -> (numbers: StudentGraph.Value, known: StudentGraph.Value)? {
+        _ noise: GraphValue, _ conditions: GraphValue, encoded: GraphValue?
+    ) -> (numbers: GraphValue, known: GraphValue)? {
         guard let quantiles = layerQuantiles, let encoded else { return nil }
-        let own = graph.part(noise, networkPlaces.count..<noiseCount)
-        let energy = graph.converted(graph.part(conditions, 0..<1), toFloat64: false)
-        let others = encoded.count > 1 ? graph.part(encoded, 1..<encoded.count) : nil
-        let finite = graph.chosen(graph(.isFinite, own), own, graph.constant(0))
-        let numbers = quantiles.drawn(finite, energy: energy, others: others, &graph)
-        return (numbers, graph.joined([encoded, quantiles.layerNumbers(numbers, energy: energy, &graph)]))
+        let own = noise[networkPlaces.count..<noiseCount]
+        let energy = conditions[0].converted(toFloat64: false)
+        let others = encoded.count > 1 ? encoded[1..<encoded.count] : nil
+        let finite = own.isFinite.choosing(own, else: 0)
+        let numbers = quantiles.drawn(finite, energy: energy, others: others)
+        return (numbers, [encoded, quantiles.layerNumbers(numbers, energy: energy)].joined())
     }
 }
 

@@ -137,21 +137,16 @@ struct EnergyDependence: Sendable, Equatable, Codable {
     }
 
     /// ``original(_:energy:)`` as operations that other programs do.
-    func original(
-        _ row: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
-        let distance = graph(.subtract, graph(.logarithm, energy), graph.constant(knots.first))
-        let steps = graph(.maximum, graph(.divide, distance, graph.constant(knots.step)), graph.constant(0))
-        let place = graph(.minimum, steps, graph.constant(Float(knots.count - 1)))
-        let numbers = graph.constant((0..<knots.count).map { Float($0) })
-        let away = graph(.maximum, graph(.subtract, place, numbers), graph(.subtract, numbers, place))
-        let weights = graph(.maximum, graph(.subtract, graph.constant(1), away), graph.constant(0))
-        func interpolated(_ lists: [[Float]], _ graph: inout StudentGraph) -> StudentGraph.Value {
+    func original(_ row: GraphValue, energy: GraphValue) -> GraphValue {
+        let place = ((energy.logarithm - knots.first) / knots.step).atLeast(0).atMost(knots.count - 1)
+        let numbers = row.graph.constant((0..<knots.count).map { Float($0) })
+        let away = (place - numbers).atLeast(numbers - place)
+        let weights = (row.graph.constant(1) - away).atLeast(0)
+        func interpolated(_ lists: [[Float]]) -> GraphValue {
             let columns = lists[0].indices.flatMap { column in lists.map { $0[column] } }
-            return graph.linear(weights, weight: Tensor(columns, Shape(lists[0].count, lists.count)), bias: nil)
+            return weights.linear(weight: Tensor(columns, Shape(lists[0].count, lists.count)))
         }
-        let scaled = graph(.multiply, row, interpolated(deviations, &graph))
-        return graph(.add, scaled, interpolated(means, &graph))
+        return row * interpolated(deviations) + interpolated(means)
     }
 
     /// False in a damaged file.

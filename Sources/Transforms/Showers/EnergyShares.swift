@@ -4,7 +4,6 @@ import Glibc
 /// A shower as its sum divided by the particle's energy, the share of each layer in the sum, and the share of each cell in its layer. So
 /// errors in the many small cells do not change the sum.
 struct EnergyShares {
-    typealias Value = StudentGraph.Value
 
     /// The cells of each layer.
     let parts: [Int]
@@ -44,40 +43,27 @@ struct EnergyShares {
     }
 
     /// The same as operations that other programs do.
-    func decoded(
-        _ numbers: Value, energy: (inout StudentGraph) -> Value, cut: (Value, inout StudentGraph) -> Value,
-        _ graph: inout StudentGraph
-    ) -> Value {
-        func positive(_ value: Value, _ graph: inout StudentGraph) -> Value {
-            graph(.maximum, value, graph.constant(0))
-        }
+    func decoded(_ numbers: GraphValue, energy: () -> GraphValue, cut: (GraphValue) -> GraphValue) -> GraphValue {
         /// Divides energies in proportion to `parts`, which need not add up to them. Each part has the place of its
         /// energy. If all parts of an energy are 0, so are the results.
-        func filled(
-            _ energies: Value, _ parts: Value, _ places: [Int], _ graph: inout StudentGraph
-        ) -> Value {
-            let sums = graph(.maximum, graph.sums(parts, places), graph.constant(.leastNormalMagnitude))
-            let shares = graph(.divide, parts, graph.picked(sums, places))
-            return graph(.multiply, shares, graph.picked(energies, places))
+        func filled(_ energies: GraphValue, _ parts: GraphValue, _ places: [Int]) -> GraphValue {
+            let sums = parts.sums(places).atLeast(Float.leastNormalMagnitude)
+            return parts / sums[places] * energies[places]
         }
-        func shares(_ range: Range<Int>, _ graph: inout StudentGraph) -> Value {
-            positive(graph.exponentialMinus1(graph.part(numbers, range)), &graph)
+        func shares(_ range: Range<Int>) -> GraphValue { numbers[range].exponentialMinus1.atLeast(0) }
+        func squares(_ range: Range<Int>) -> GraphValue {
+            let root = numbers[range]
+            let above = root.atLeast(0)
+            let ofEmpty = (root.atMost(0) * Self.emptySlope).exponential * Self.emptyShare
+            return above * above + ofEmpty
         }
-        func squares(_ range: Range<Int>, _ graph: inout StudentGraph) -> Value {
-            let root = graph.part(numbers, range)
-            let above = positive(root, &graph)
-            let exponent = graph(
-                .multiply, graph(.minimum, root, graph.constant(0)), graph.constant(Self.emptySlope))
-            let ofEmpty = graph(.multiply, graph(.exponential, exponent), graph.constant(Self.emptyShare))
-            return graph(.add, graph(.multiply, above, above), ofEmpty)
-        }
-        let total = graph(.multiply, positive(graph.part(numbers, 0..<1), &graph), energy(&graph))
-        let energies = filled(total, shares(1..<1 + parts.count, &graph), parts.map { _ in 0 }, &graph)
+        let total = numbers[0].atLeast(0) * energy()
+        let energies = filled(total, shares(1..<1 + parts.count), parts.map { _ in 0 })
         let layers = parts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
         let range = 1 + parts.count..<numbers.count
-        let shares = hasRoots ? squares(range, &graph) : shares(range, &graph)
-        let cells = filled(energies, shares, layers, &graph)
-        return filled(energies, cut(cells, &graph), layers, &graph)
+        let shares = hasRoots ? squares(range) : shares(range)
+        let cells = filled(energies, shares, layers)
+        return filled(energies, cut(cells), layers)
     }
 
     private static func shares(_ parts: some Sequence<Float>, of sum: Float, _ floor: Float) -> [Float] {

@@ -178,46 +178,36 @@ extension LayerChain {
     }
 
     /// ``numbers(_:_:)`` as operations that other programs do.
-    func numbers(
-        _ noise: StudentGraph.Value, known: StudentGraph.Value, limits: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
-        typealias Value = StudentGraph.Value
+    func numbers(_ noise: GraphValue, known: GraphValue, limits: GraphValue) -> GraphValue {
         let tensors = Network(knownCount: knownCount).layout.entries.map {
             Tensor(weights.numbers[$0.elements], Shape($0.shape))
         }
-        func linear(_ layer: Int, _ x: Value) -> Value {
-            graph.linear(x, weight: tensors[2 * layer], bias: tensors[2 * layer + 1])
-        }
-        func number(_ value: Value, _ place: Int) -> Value { graph.part(value, place..<place + 1) }
-        func chosen(if a: Value, isAtMost b: Value, _ then: Value, _ otherwise: Value) -> Value {
-            graph.chosen(graph(.step, graph(.subtract, b, a)), then, otherwise)
+        func linear(_ layer: Int, _ x: GraphValue) -> GraphValue {
+            x.linear(weight: tensors[2 * layer], bias: tensors[2 * layer + 1])
         }
         let depthCount = LayerNumbers.depthCount
-        let all = graph.joined([
-            graph(.add, graph(.divide, graph(.multiply, limits, 3), graph(.add, graph(.absolute, limits), 2)), 1.5),
-            graph.constant((0..<layers).flatMap { LayerNumbers.depth($0, of: layers) }), known,
-        ])
-        var past = graph.constant([Float](repeating: 0, count: Self.pastCount))
-        let numbers = Self.waves(layers: layers).enumerated().map { layer, waves -> Value in
+        let all = [
+            limits * 3 / (limits.absolute + 2) + 1.5,
+            noise.graph.constant((0..<layers).flatMap { LayerNumbers.depth($0, of: layers) }), known,
+        ].joined()
+        var past = noise.graph.constant([Float](repeating: 0, count: Self.pastCount))
+        let numbers = Self.waves(layers: layers).enumerated().map { layer, waves -> GraphValue in
             let depths = (0..<depthCount).map { layers + layer * depthCount + $0 }
-            let given = graph.picked(all, [layer] + depths + Array(all.count - knownCount..<all.count))
-            let output = linear(2, graph.silu(linear(1, graph.silu(linear(0, graph.joined([past, given]))))))
-            let own = (0..<Self.noiseCount).map { number(noise, layer * Self.noiseCount + $0) }
-            let drawn = (0..<3).map {
-                graph(.add, number(output, $0), graph(.multiply, graph(.exponential, number(output, 3 + $0)), own[2]))
-            }
-            let other = chosen(if: own[1], isAtMost: number(output, 7), drawn[1], drawn[2])
-            let z = graph(.minimum, chosen(if: own[0], isAtMost: number(output, 6), drawn[0], other), Self.mostNumber)
+            let given = all[[layer] + depths + Array(all.count - knownCount..<all.count)]
+            let output = linear(2, linear(1, linear(0, [past, given].joined()).silu).silu)
+            let own = (0..<Self.noiseCount).map { noise[layer * Self.noiseCount + $0] }
+            let drawn = (0..<3).map { output[$0] + output[3 + $0].exponential * own[2] }
+            let other = (output[7] - own[1]).step.choosing(drawn[1], else: drawn[2])
+            let z = (output[6] - own[0]).step.choosing(drawn[0], else: other).atMost(Self.mostNumber)
             if layer < layers - 1 {
-                let limit = number(limits, layer)
-                let entering = chosen(if: limit, isAtMost: z, z, graph(.subtract, limit, Self.emptyStep))
-                let sums = graph(
-                    .add, graph.part(past, Self.lastCount..<Self.pastCount),
-                    graph(.multiply, entering, graph.constant(waves)))
-                past = graph.joined([entering, graph.part(past, 0..<Self.lastCount - 1), sums])
+                let limit = limits[layer]
+                let empty = limit - Self.emptyStep
+                let entering = (z - limit).step.choosing(z, else: empty)
+                let sums = past[Self.lastCount..<Self.pastCount] + entering * waves
+                past = [entering, past[0..<Self.lastCount - 1], sums].joined()
             }
             return z
         }
-        return graph.joined(numbers)
+        return numbers.joined()
     }
 }

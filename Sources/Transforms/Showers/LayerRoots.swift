@@ -80,20 +80,20 @@ struct LayerRoots: Sendable, Equatable, Codable {
     }
 
     /// ``limits(visible:)`` as operations that other programs do.
-    func limits(visible: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-        let whole = graph(.exponential, graph(.divide, graph(.logarithm, graph(.maximum, visible, 1e-30)), 6))
-        let t = graph(.minimum, graph(.maximum, graph(.divide, graph(.subtract, whole, middle), halfRange), -1), 1)
-        let factors = (0..<3).map { graph.constant(stride(from: $0, to: parabolas.count, by: 3).map { parabolas[$0] }) }
-        let means = factors.reversed().dropFirst().reduce(factors[2]) { graph(.add, $1, graph(.multiply, t, $0)) }
-        return graph(.divide, graph(.subtract, means, leastRoot), -deviation)
+    func limits(visible: GraphValue) -> GraphValue {
+        let whole = (visible.atLeast(1e-30).logarithm / 6).exponential
+        let t = ((whole - middle) / halfRange).atLeast(-1).atMost(1)
+        let factors = (0..<3).map {
+            t.graph.constant(stride(from: $0, to: parabolas.count, by: 3).map { parabolas[$0] })
+        }
+        let means = factors.reversed().dropFirst().reduce(factors[2]) { $1 + t * $0 }
+        return (means - leastRoot) / -deviation
     }
 
     /// How far each z is above its limit, and the energy that it stands for if the layer is not empty.
-    func energies(_ z: StudentGraph.Value, visible: StudentGraph.Value, _ graph: inout StudentGraph)
-        -> (margins: StudentGraph.Value, energies: StudentGraph.Value)
-    {
-        let margins = graph(.add, graph(.subtract, z, limits(visible: visible, &graph)), graph.constant(barriers))
-        let roots = graph(.add, graph(.multiply, graph(.maximum, margins, 0), deviation), leastRoot)
-        return (margins, graph(.multiply, graph(.multiply, roots, roots), roots))
+    func energies(_ z: GraphValue, visible: GraphValue) -> (margins: GraphValue, energies: GraphValue) {
+        let margins = z - limits(visible: visible) + barriers
+        let roots = margins.atLeast(0) * deviation + leastRoot
+        return (margins, roots * roots * roots)
     }
 }

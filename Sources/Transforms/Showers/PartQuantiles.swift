@@ -189,56 +189,45 @@ struct PartQuantiles: Sendable, Equatable, Codable {
     /// The curves of some parts as operations that other programs do. Each part has a group, and the place of its whole.
     private struct GraphCurves {
         /// Where each part's curve begins in the table, and the weight of the next knot.
-        let firsts: StudentGraph.Value, next: StudentGraph.Value
-        let table: StudentGraph.Value
+        let firsts: GraphValue, next: GraphValue
+        let table: GraphValue
 
-        init(
-            _ quantiles: PartQuantiles, groups: [Int], wholes: StudentGraph.Value, owners: [Int],
-            _ graph: inout StudentGraph
-        ) {
-            let place = quantiles.knots.place(wholes, &graph)
-            next = graph.picked(place.next, owners)
-            firsts = graph(
-                .add, graph.picked(graph(.multiply, place.knot, Float(Curve.count)), owners),
-                graph.constant(groups.map { Float($0 * quantiles.knots.count * Curve.count) }))
-            table = graph.constant(quantiles.table.numbers)
+        init(_ quantiles: PartQuantiles, groups: [Int], wholes: GraphValue, owners: [Int]) {
+            let place = quantiles.knots.place(wholes)
+            next = place.next[owners]
+            firsts = (place.knot * Curve.count)[owners] + groups.map { Float($0 * quantiles.knots.count * Curve.count) }
+            table = wholes.graph.constant(quantiles.table.numbers)
         }
 
-        func number(_ offset: Int, after firsts: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value
-        {
-            let low = graph.entries(table, at: graph(.add, firsts, Float(offset)))
-            let high = graph.entries(table, at: graph(.add, firsts, Float(offset + Curve.count)))
-            return graph.between(low, high, next)
+        func number(_ offset: Int, after firsts: GraphValue) -> GraphValue {
+            let low = table[firsts + offset]
+            let high = table[firsts + (offset + Curve.count)]
+            return low.moved(towards: high, by: next)
         }
     }
 
     /// The limit of each group, which has the place of its whole in `owners`.
-    func limits(wholes: StudentGraph.Value, owners: [Int], _ graph: inout StudentGraph) -> StudentGraph.Value {
-        let curves = GraphCurves(
-            self, groups: Array(owners.indices), wholes: graph(.maximum, wholes, least), owners: owners, &graph)
-        return curves.number(0, after: curves.firsts, &graph)
+    func limits(wholes: GraphValue, owners: [Int]) -> GraphValue {
+        let curves = GraphCurves(self, groups: Array(owners.indices), wholes: wholes.atLeast(least), owners: owners)
+        return curves.number(0, after: curves.firsts)
     }
 
     /// How far each z is above its limit, and the energy that it stands for if the part is not empty.
     func energies(
-        _ z: StudentGraph.Value, groups: [Int], wholes: StudentGraph.Value, owners: [Int], _ graph: inout StudentGraph
-    ) -> (margins: StudentGraph.Value, energies: StudentGraph.Value) {
-        let wholes = graph(.maximum, wholes, least)
-        let spans = graph(.maximum, graph(.logarithm, graph(.divide, wholes, least)), Self.leastSpan)
-        let curves = GraphCurves(self, groups: groups, wholes: wholes, owners: owners, &graph)
-        let firsts = curves.firsts
-        func number(_ offset: Int, after firsts: StudentGraph.Value) -> StudentGraph.Value {
-            curves.number(offset, after: firsts, &graph)
-        }
-        let distance = graph(.maximum, graph(.subtract, z, number(1, after: firsts)), 0)
-        let root = graph(.squareRoot, graph(.divide, distance, number(2, after: firsts)))
-        let position = graph(.minimum, graph(.multiply, root, Float(Curve.segments)), Curve.lastPlace)
-        let segment = graph(.minimum, graph(.floor, position), Float(Curve.segments - 1))
-        let levels = graph(.add, firsts, segment)
-        let level = graph.between(
-            number(3, after: levels), number(4, after: levels), graph(.subtract, position, segment))
-        let factor = graph(.exponential, graph(.multiply, level, graph.picked(spans, owners)))
-        return (graph(.subtract, z, number(0, after: firsts)), graph(.multiply, factor, least))
+        _ z: GraphValue, groups: [Int], wholes: GraphValue, owners: [Int]
+    ) -> (margins: GraphValue, energies: GraphValue) {
+        let wholes = wholes.atLeast(least)
+        let spans = (wholes / least).logarithm.atLeast(Self.leastSpan)
+        let curves = GraphCurves(self, groups: groups, wholes: wholes, owners: owners)
+        let (firsts, number) = (curves.firsts, curves.number)
+        let distance = (z - number(1, firsts)).atLeast(0)
+        let root = (distance / number(2, firsts)).applying(.squareRoot)
+        let position = (root * Curve.segments).atMost(Curve.lastPlace)
+        let segment = position.floor.atMost(Curve.segments - 1)
+        let levels = firsts + segment
+        let level = number(3, levels).moved(towards: number(4, levels), by: position - segment)
+        let factor = (level * spans[owners]).exponential
+        return (z - number(0, firsts), factor * least)
     }
 }
 
@@ -267,13 +256,11 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
         return (knot, place - Float(knot))
     }
 
-    func place(
-        _ energies: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> (knot: StudentGraph.Value, next: StudentGraph.Value) {
-        let steps = graph(.divide, graph(.subtract, graph(.logarithm, energies), first), step)
-        let place = graph(.minimum, graph(.maximum, steps, 0), Float(count - 1))
-        let knot = graph(.minimum, graph(.floor, place), Float(count - 2))
-        return (knot, graph(.subtract, place, knot))
+    func place(_ energies: GraphValue) -> (knot: GraphValue, next: GraphValue) {
+        let steps = (energies.logarithm - first) / step
+        let place = steps.atLeast(0).atMost(count - 1)
+        let knot = place.floor.atMost(count - 2)
+        return (knot, place - knot)
     }
 
     /// From -1.7 at the first knot to 1.7 at the last. Evenly spread energies then have the deviation 1.
@@ -282,8 +269,8 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
         return (Float(knot) + next) * (3.4 / Float(count - 1)) - 1.7
     }
 
-    func standard(_ energy: StudentGraph.Value, _ graph: inout StudentGraph) -> StudentGraph.Value {
-        let (knot, next) = place(energy, &graph)
-        return graph(.subtract, graph(.multiply, graph(.add, knot, next), 3.4 / Float(count - 1)), 1.7)
+    func standard(_ energy: GraphValue) -> GraphValue {
+        let (knot, next) = place(energy)
+        return (knot + next) * (3.4 / Float(count - 1)) - 1.7
     }
 }

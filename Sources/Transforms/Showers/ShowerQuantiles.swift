@@ -331,75 +331,56 @@ extension ShowerQuantiles {
     }
 
     /// ``decoded(_:energy:)`` as operations that other programs do.
-    func decoded(
-        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
-        let sums = layerEnergies(numbers, energy: energy, &graph)
+    func decoded(_ numbers: GraphValue, energy: GraphValue) -> GraphValue {
+        let sums = layerEnergies(numbers, energy: energy)
         let groups = zip(ringCounts.consecutiveRanges, cellCounts).flatMap { rings, count in
             (0..<count).map { rings.lowerBound + $0 % rings.count }
         }
         let owners = Self.owners(cellCounts)
-        let found = cells.energies(
-            graph.part(numbers, order..<width), groups: groups, wholes: sums, owners: owners, &graph)
-        return divided(sums, found, counts: cellCounts, &graph)
+        let found = cells.energies(numbers[order..<width], groups: groups, wholes: sums, owners: owners)
+        return divided(sums, found, counts: cellCounts)
     }
 
-    func layerNumbers(
-        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
-        let sums = layerEnergies(numbers, energy: energy, &graph)
+    func layerNumbers(_ numbers: GraphValue, energy: GraphValue) -> GraphValue {
+        let sums = layerEnergies(numbers, energy: energy)
         let owners = Self.owners(ringCounts)
-        return LayerNumbers.numbers(
-            energies: sums, limits: cells.limits(wholes: sums, owners: owners, &graph), least: least, &graph)
+        return LayerNumbers.numbers(energies: sums, limits: cells.limits(wholes: sums, owners: owners), least: least)
     }
 
-    func drawn(
-        _ noise: StudentGraph.Value, energy: StudentGraph.Value, others: StudentGraph.Value?,
-        _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
+    func drawn(_ noise: GraphValue, energy: GraphValue, others: GraphValue?) -> GraphValue {
         guard let chains else { preconditionFailure("ShowerQuantiles: a network makes the layers") }
-        var (known, first) = (total.knots.standard(energy, &graph), graph.part(noise, 0..<1))
-        if let others { known = graph.joined([known, others]) }
+        var (known, first) = (total.knots.standard(energy), noise[0])
+        if let others { known = [known, others].joined() }
         if let chain = chains.visible {
-            first = chain.numbers(
-                noise, known: known, limits: total.limits(wholes: energy, owners: [0], &graph), &graph)
+            first = chain.numbers(noise, known: known, limits: total.limits(wholes: energy, owners: [0]))
         }
-        let limits = chains.roots.limits(visible: visibleEnergy(first, energy: energy, &graph), &graph)
+        let limits = chains.roots.limits(visible: visibleEnergy(first, energy: energy))
         let own = chains.layers.numbers(
-            graph.part(noise, LayerChain.noiseCount..<noise.count), known: graph.joined([known, first]), limits: limits,
-            &graph)
-        return graph.joined([first, own])
+            noise[LayerChain.noiseCount..<noise.count], known: [known, first].joined(), limits: limits)
+        return [first, own].joined()
     }
 
-    private func visibleEnergy(_ z: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph)
-        -> StudentGraph.Value
-    {
-        let found = total.energies(z, groups: [0], wholes: energy, owners: [0], &graph)
-        return graph(.multiply, graph(.step, found.margins), found.energies)
+    private func visibleEnergy(_ z: GraphValue, energy: GraphValue) -> GraphValue {
+        let found = total.energies(z, groups: [0], wholes: energy, owners: [0])
+        return found.margins.step * found.energies
     }
 
-    private func layerEnergies(
-        _ numbers: StudentGraph.Value, energy: StudentGraph.Value, _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
+    private func layerEnergies(_ numbers: GraphValue, energy: GraphValue) -> GraphValue {
         var first = numbers
         if let factors {
-            let (knot, next) = total.knots.place(graph(.maximum, energy, least), &graph)
-            let (size, table) = (order * order, graph.constant(factors.numbers))
-            let places = graph(.add, graph(.multiply, knot, Float(size)), graph.constant((0..<size).map { Float($0) }))
-            let factor = graph.between(
-                graph.entries(table, at: places), graph.entries(table, at: graph(.add, places, Float(size))), next)
-            first = graph.reduced(
-                .sum, graph(.multiply, factor, graph.repeated(graph.part(numbers, 0..<order), each: 1, times: order)),
-                length: order)
+            let (knot, next) = total.knots.place(energy.atLeast(least))
+            let (size, table) = (order * order, numbers.graph.constant(factors.numbers))
+            let places = knot * size + (0..<size).map { Float($0) }
+            let factor = table[places].moved(towards: table[places + size], by: next)
+            first = (factor * numbers[0..<order].repeated(each: 1, times: order)).reduced(.sum, length: order)
         }
-        let visible = visibleEnergy(graph.part(first, 0..<1), energy: energy, &graph)
-        let (z, counts) = (graph.part(first, 1..<order), [cellCounts.count])
+        let visible = visibleEnergy(first[0], energy: energy)
+        let (z, counts) = (first[1..<order], [cellCounts.count])
         let found =
-            chains?.roots.energies(z, visible: visible, &graph)
-            ?? layers?.energies(
-                z, groups: Array(cellCounts.indices), wholes: visible, owners: Self.owners(counts), &graph)
+            chains?.roots.energies(z, visible: visible)
+            ?? layers?.energies(z, groups: Array(cellCounts.indices), wholes: visible, owners: Self.owners(counts))
         guard let found else { preconditionFailure("ShowerQuantiles: neither roots nor quantiles of the layers") }
-        return divided(visible, found, counts: counts, &graph)
+        return divided(visible, found, counts: counts)
     }
 
     /// The whole of each part, if the wholes have so many parts.
@@ -409,17 +390,15 @@ extension ShowerQuantiles {
 
     /// `counts` has the number of parts in each whole.
     private func divided(
-        _ wholes: StudentGraph.Value, _ found: (margins: StudentGraph.Value, energies: StudentGraph.Value),
-        counts: [Int],
-        _ graph: inout StudentGraph
-    ) -> StudentGraph.Value {
+        _ wholes: GraphValue, _ found: (margins: GraphValue, energies: GraphValue), counts: [Int]
+    ) -> GraphValue {
         let owners = Self.owners(counts)
         /// Keeps the parts whose key reaches the limit, or else the largest of their whole, and scales them.
-        func filled(_ parts: StudentGraph.Value, keys: StudentGraph.Value, limit: Float) -> StudentGraph.Value {
-            let limits = graph(.minimum, graph.reduced(.maximum, keys, lengths: counts), limit)
-            let kept = graph(.multiply, parts, graph(.step, graph(.subtract, keys, graph.picked(limits, owners))))
-            let sums = graph(.maximum, graph.reduced(.sum, kept, lengths: counts), .leastNormalMagnitude)
-            return graph(.multiply, kept, graph.picked(graph(.divide, wholes, sums), owners))
+        func filled(_ parts: GraphValue, keys: GraphValue, limit: Float) -> GraphValue {
+            let limits = keys.reduced(.maximum, lengths: counts).atMost(limit)
+            let kept = parts * (keys - limits[owners]).step
+            let sums = kept.reduced(.sum, lengths: counts).atLeast(Float.leastNormalMagnitude)
+            return kept * (wholes / sums)[owners]
         }
         let parts = filled(found.energies, keys: found.margins, limit: 0)
         return filled(parts, keys: parts, limit: least)

@@ -35,7 +35,7 @@ private struct CFile {
     /// The operation that reads each result last.
     private let lastReaders: [Int]
     /// The arrays on the stack, with the result that each holds now.
-    private var arrays: [(name: String, holder: StudentGraph.Value)] = []
+    private var arrays: [(name: String, holder: GraphValue)] = []
 
     /// Up to this many numbers on the stack, each result has an array of its own, which is easier to read.
     private static let ampleStackNumbers = 1 << 14
@@ -66,15 +66,13 @@ private struct CFile {
         code += "    return (int)\(text(graph.status, "0"));\n"
     }
 
-    private func operation(_ value: StudentGraph.Value) -> StudentGraph.Operation {
-        graph.operations[value.index].operation
-    }
+    private func operation(_ value: GraphValue) -> StudentGraph.Operation { graph.operations[value.index].operation }
 
     /// Which results need an array.
     private static func storedResults(of graph: StudentGraph) -> [Bool] {
         var uses = [Int](repeating: 0, count: graph.operations.count)
         var isStored = [Bool](repeating: false, count: graph.operations.count)
-        func store(_ value: StudentGraph.Value) {
+        func store(_ value: GraphValue) {
             switch graph.operations[value.index].operation {
             case .input, .constant, .constant64: break
             case .part(let whole, _): store(whole)
@@ -138,7 +136,7 @@ private struct CFile {
     }
 
     /// Writes the statements that compute a result into an array of its own.
-    private mutating func store(_ value: StudentGraph.Value) {
+    private mutating func store(_ value: GraphValue) {
         let name = array(for: value)
         defer { places[value.index] = (name, 0) }
         switch operation(value) {
@@ -206,7 +204,7 @@ private struct CFile {
 
     /// A linear layer for the pixels that the kernel covers at each place.
     private mutating func convolve(
-        _ image: StudentGraph.Value, _ weight: Tensor, _ window: StudentGraph.Window, into name: String
+        _ image: GraphValue, _ weight: Tensor, _ window: StudentGraph.Window, into name: String
     ) {
         let (outputs, channels, side) = (weight.shape[0], weight.shape[1], weight.shape[2])
         let (inputs, columns) = (side * side * channels, window.result[1])
@@ -231,7 +229,7 @@ private struct CFile {
     private static func padded(_ count: Int) -> Int { count + (-count & 15) }
 
     /// The name of an array for a result: a free one, or else a new one.
-    private mutating func array(for value: StudentGraph.Value) -> String {
+    private mutating func array(for value: GraphValue) -> String {
         if stackNumbers > Self.ampleStackNumbers,
             let free = arrays.firstIndex(where: {
                 $1.count == value.count && $1.isFloat64 == value.isFloat64 && lastReaders[$1.index] < value.index
@@ -248,12 +246,12 @@ private struct CFile {
     }
 
     /// A pointer to the first number of a result that has an array.
-    private func start(of value: StudentGraph.Value) -> String {
+    private func start(of value: GraphValue) -> String {
         guard let (array, first) = places[value.index] else { preconditionFailure("CFile: \(value) has no array") }
         return first == 0 ? array : "\(array) + \(first)"
     }
 
-    private mutating func join(_ parts: [StudentGraph.Value], _ array: String) {
+    private mutating func join(_ parts: [GraphValue], _ array: String) {
         var first = 0
         for part in parts {
             set(array, first: first, to: part)
@@ -261,7 +259,7 @@ private struct CFile {
         }
     }
 
-    private mutating func set(_ array: String, first: Int, to value: StudentGraph.Value) {
+    private mutating func set(_ array: String, first: Int, to value: GraphValue) {
         let index = value.count == 1 ? "0" : "i"
         var number = text(value, index)
         if case .arithmetic = operation(value), number.first == "(" {
@@ -276,9 +274,9 @@ private struct CFile {
     }
 
     /// A number of a result as an expression.
-    private func text(_ value: StudentGraph.Value, _ index: String, _ offset: Int = 0) -> String {
+    private func text(_ value: GraphValue, _ index: String, _ offset: Int = 0) -> String {
         if let (array, first) = places[value.index] { return "\(array)[\(Self.sum(index, first + offset))]" }
-        func operand(_ operand: StudentGraph.Value) -> String {
+        func operand(_ operand: GraphValue) -> String {
             operand.count == 1 ? text(operand, "0") : text(operand, index, offset)
         }
         let (type, f) = value.isFloat64 ? ("double", "") : ("float", "f")

@@ -1,6 +1,8 @@
 package import DMDDiffusion
+import DMDFiles
 import DMDModels
 import DMDONNX
+import Foundation
 
 /// The form of a student in the terms of the PyTorch module that its teacher came from, which reads pictures with their channels first.
 package struct ForeignSampler {
@@ -29,9 +31,9 @@ package struct ForeignSampler {
             let range = (form.calls[last].least...form.calls[last].most).clamped(to: least...most)
             (form.calls[last].least, form.calls[last].most) = (range.lowerBound, range.upperBound)
         }
-        metadata["student.calls"] = sortedJSON(form.calls)
-        metadata["student.waves"] = sortedJSON(waves)
-        metadata["student.timeSizes"] = sortedJSON(network.graph?.time.sizes ?? [])
+        metadata["student.calls"] = JSONEncoder.sorted().text(of: form.calls)
+        metadata["student.waves"] = JSONEncoder.sorted().text(of: waves)
+        metadata["student.timeSizes"] = JSONEncoder.sorted().text(of: network.graph?.time.sizes ?? [])
         metadata["student.timeType"] = "\(network.graph?.time.type ?? .float32)"
         metadata["student.baseline"] = network.baselineJSON
     }

@@ -26,7 +26,7 @@ private struct ONNXFile {
     init(_ graph: StudentGraph, _ fields: ArrayTransform.Fields?) {
         prefix = fields == nil ? "" : "dmd2:"
         var names: [String] = []
-        func name(_ value: StudentGraph.Value) -> String { names[value.index] }
+        func name(_ value: GraphValue) -> String { names[value.index] }
         // Which values have a row for each example. Constants, and what follows from them alone, have a single one.
         var hasRows: [Bool] = []
         for (operation, own) in graph.operations {
@@ -166,7 +166,7 @@ private struct ONNXFile {
         return GraphPort(name, sizes: field.sizes, type)
     }
 
-    static func type(of value: StudentGraph.Value) -> NumberType { value.isFloat64 ? .float64 : .float32 }
+    static func type(of value: GraphValue) -> NumberType { value.isFloat64 ? .float64 : .float32 }
 
     private static func name(_ function: StudentGraph.Function) -> String {
         switch function {
@@ -226,7 +226,7 @@ private struct ONNXFile {
     }
 
     /// A single number in the precision of a value.
-    private mutating func constant(_ number: Double, like value: StudentGraph.Value) -> String {
+    private mutating func constant(_ number: Double, like value: GraphValue) -> String {
         value.isFloat64 ? constant([number], .float64, []) : constant([Float(number)], [])
     }
 

@@ -8,10 +8,10 @@ extension StudentGraph {
     /// operations which a graph lacks, such as convolutions with a stride.
     ///
     /// `conditions` are the example's numbers, or with `areClasses` its one-hot vector; nil if the network knows none.
-    mutating func traced(
-        _ denoiser: Denoiser, _ x: Value, noiseLevel: Float, conditions: Value?, areClasses: Bool,
+    func traced(
+        _ denoiser: Denoiser, _ x: GraphValue, noiseLevel: Float, conditions: GraphValue?, areClasses: Bool,
         _ weights: NetworkWeights
-    ) -> Value? {
+    ) -> GraphValue? {
         // The host puts the conditions into arrays of its own. Marks show where they have gone.
         let marks = (0..<(conditions?.count ?? 0)).map { Float(bitPattern: Translation.firstMark + UInt32($0)) }
         var condition = Condition(labels: [nil], numbers: [areClasses ? [] : marks])
@@ -29,14 +29,12 @@ extension StudentGraph {
             copy.update { _ in }
         }
         guard let result else { return nil }
-        var translation = Translation(graph: self, input: x)
+        var translation = Translation(input: x)
         for argument in memory.arguments { translation.add(argument, conditions: conditions) }
         for step in memory.module.steps(neededFor: result) where !step.name.isEmpty {
             guard translation.add(step) else { return nil }
         }
-        let output = translation.value(result)
-        self = translation.graph
-        return output
+        return translation.value(result)
     }
 }
 
@@ -47,17 +45,17 @@ private struct Translation {
     private enum Content {
         /// A single number stands for an array of equal ones.
         case numbers([Float])
-        case value(StudentGraph.Value)
+        case value(GraphValue)
     }
 
     /// A NaN that no computation makes.
     static let firstMark: UInt32 = 0x7FD0_0000
 
-    private(set) var graph: StudentGraph
-    private let input: StudentGraph.Value
+    private var graph: StudentGraph { input.graph }
+    private let input: GraphValue
     private var contents: [Int: Content] = [:]
 
-    init(graph: StudentGraph, input: StudentGraph.Value) { (self.graph, self.input) = (graph, input) }
+    init(input: GraphValue) { self.input = input }
 
     private static let functions: [String: StudentGraph.Function] = [
         "exponential": .exponential, "log": .logarithm, "logistic": .logistic, "sqrt": .squareRoot,
@@ -68,7 +66,7 @@ private struct Translation {
     ]
 
     /// The argument without a content is the network's input. The others are weights, or numbers of the host.
-    mutating func add(_ argument: TracedMemory.Argument, conditions: StudentGraph.Value?) {
+    mutating func add(_ argument: TracedMemory.Argument, conditions: GraphValue?) {
         guard let numbers = argument.bytes?.withUnsafeBytes({ Array($0.bindMemory(to: Float.self)) }) else {
             return contents[argument.value.id] = .value(input)
         }
@@ -79,9 +77,8 @@ private struct Translation {
         guard let conditions, numbers.contains(where: { mark($0) != nil }) else {
             return contents[argument.value.id] = .numbers(numbers)
         }
-        let all = graph.joined([conditions, graph.constant(numbers.map { mark($0) == nil ? $0 : 0 })])
-        contents[argument.value.id] = .value(
-            graph.picked(all, numbers.enumerated().map { mark($1) ?? conditions.count + $0 }))
+        let all = [conditions, graph.constant(numbers.map { mark($0) == nil ? $0 : 0 })].joined()
+        contents[argument.value.id] = .value(all[numbers.enumerated().map { mark($1) ?? conditions.count + $0 }])
     }
 
     /// Returns false if the step cannot be translated.
@@ -100,15 +97,15 @@ private struct Translation {
         return contents[step.result.id] != nil
     }
 
-    private mutating func computed(_ step: StableHLOModule.Step, _ name: String) -> StudentGraph.Value? {
+    private func computed(_ step: StableHLOModule.Step, _ name: String) -> GraphValue? {
         let (operands, shape) = (step.operands, step.result.shape)
         guard let first = operands.first else { return nil }
         switch step.meaning {
         case .none, .constant:
-            if let function = Self.functions[name] { return graph(function, value(first)) }
-            if name == "rsqrt" { return graph(.divide, graph.constant(1), graph(.squareRoot, value(first))) }
+            if let function = Self.functions[name] { return value(first).applying(function) }
+            if name == "rsqrt" { return graph.constant(1) / value(first).applying(.squareRoot) }
             guard let arithmetic = Self.arithmetic[name] else { return nil }
-            return graph(arithmetic, value(first), value(operands[1], mayBeSingle: true))
+            return value(first).applying(arithmetic, value(operands[1], mayBeSingle: true))
         case .broadcast(let axes):
             let own = zip(axes, first.shape).filter { $1 > 1 }.map(\.0)
             let (low, high) = (own.first ?? 0, own.last.map { $0 + 1 } ?? 0)
@@ -119,7 +116,7 @@ private struct Translation {
                 }
                 return picked(value(first), Self.places(shape, steps: own))
             }
-            return graph.repeated(value(first), each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
+            return value(first).repeated(each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
         case .transpose(let order): return transposed(first, order)
         case .slice(let start, let strides):
             let steps = Self.steps(first.shape)
@@ -128,31 +125,28 @@ private struct Translation {
                 Self.places(shape, steps: zip(steps, strides).map(*), from: zip(steps, start).map(*).reduce(0, +)))
         case .concatenate(let axis):
             let rows = shape[..<axis].reduce(1, *)
-            var (parts, places) = ([StudentGraph.Value](), [[Int]](repeating: [], count: rows))
+            var (parts, places) = ([GraphValue](), [[Int]](repeating: [], count: rows))
             for operand in operands {
                 let (first, length) = (parts.reduce(0) { $0 + $1.count }, operand.type.count / rows)
                 for row in 0..<rows { places[row] += first + row * length..<first + (row + 1) * length }
                 parts.append(numbers(operand).map { graph.constant($0) } ?? value(operand))
             }
-            return picked(graph.joined(parts), places.flatMap(\.self))
+            return picked(parts.joined(), places.flatMap(\.self))
         case .gather(let places):
             return picked(value(first), (0..<shape[0]).flatMap { row in places.map { row * first.shape[1] + Int($0) } })
         case .reduce(let reduction, let axes):
             let rows = transposed(first, first.shape.indices.filter { !axes.contains($0) } + axes)
-            return graph.reduced(
-                reduction == .add ? .sum : .maximum, rows, length: first.type.count / step.result.type.count)
+            return rows.reduced(reduction == .add ? .sum : .maximum, length: first.type.count / step.result.type.count)
         case .product(let contracting, let batching): return product(first, operands[1], contracting, batching)
         case .convolution(let padding):
             guard let weights = numbers(operands[1]) else { return nil }
-            return graph.convolution(
-                value(first), weight: Tensor(weights, Shape(operands[1].shape)),
+            return value(first).convolution(
+                weight: Tensor(weights, Shape(operands[1].shape)),
                 .init(image: Array(first.shape[1...2]), result: Array(shape[1...2]), padding: padding))
         }
     }
 
-    private mutating func product(
-        _ a: Traced, _ b: Traced, _ contracting: [[Int]], _ batching: [[Int]]
-    ) -> StudentGraph.Value {
+    private func product(_ a: Traced, _ b: Traced, _ contracting: [[Int]], _ batching: [[Int]]) -> GraphValue {
         let free = [a, b].enumerated().map { side, value in
             value.shape.indices.filter { !(contracting[side] + batching[side]).contains($0) }
         }
@@ -161,10 +155,10 @@ private struct Translation {
         let left = transposed(a, batching[0] + free[0] + contracting[0])
         if batching[0].isEmpty, let weights = numbers(b) {
             let places = Self.transposition(b.shape, free[1] + contracting[1])
-            return graph.linear(left, weight: Tensor(places.map { weights[$0] }, Shape(columns, inner)), bias: nil)
+            return left.linear(weight: Tensor(places.map { weights[$0] }, Shape(columns, inner)))
         }
-        return graph.product(
-            left, transposed(b, batching[1] + contracting[1] + free[1]), rows: size(a, free[0]), inner: inner,
+        return left.product(
+            transposed(b, batching[1] + contracting[1] + free[1]), rows: size(a, free[0]), inner: inner,
             columns: columns)
     }
 
@@ -174,7 +168,7 @@ private struct Translation {
         return numbers.count == 1 ? [Float](repeating: numbers[0], count: traced.type.count) : numbers
     }
 
-    mutating func value(_ traced: StableHLOModule.Value, mayBeSingle: Bool = false) -> StudentGraph.Value {
+    func value(_ traced: StableHLOModule.Value, mayBeSingle: Bool = false) -> GraphValue {
         switch contents[traced.id] {
         case .value(let value): value
         case .numbers(let stored): graph.constant(mayBeSingle ? stored : numbers(traced) ?? stored)
@@ -182,11 +176,11 @@ private struct Translation {
         }
     }
 
-    private mutating func picked(_ value: StudentGraph.Value, _ places: [Int]) -> StudentGraph.Value {
-        places.elementsEqual(0..<value.count) ? value : graph.picked(value, places)
+    private func picked(_ value: GraphValue, _ places: [Int]) -> GraphValue {
+        places.elementsEqual(0..<value.count) ? value : value[places]
     }
 
-    private mutating func transposed(_ traced: Traced, _ order: [Int]) -> StudentGraph.Value {
+    private func transposed(_ traced: Traced, _ order: [Int]) -> GraphValue {
         picked(value(traced), Self.transposition(traced.shape, order))
     }
 

@@ -70,11 +70,7 @@ package struct KernelChoices: Codable, Equatable, Sendable {
         return cases.reduce(0) { sum, kernel in
             guard let count = kernel.calls.first.flatMap({ counts[$0.kernel] }) else { return sum }
             kernel.prepare()
-            let seconds = (0..<3).map { _ in
-                let start = monotonicSeconds()
-                kernel.run()
-                return monotonicSeconds() - start
-            }
+            let seconds = (0..<3).map { _ in elapsedSeconds(kernel.run) }
             return sum + Double(count) * (seconds.min() ?? 0)
         }
     }
@@ -89,10 +85,8 @@ package struct KernelChoices: Codable, Equatable, Sendable {
         var bytes: [UInt8] = []
         if let lead = control.lead {
             if !FileManager.default.fileExists(atPath: path) {
-                let encoder = JSONEncoder()
-                encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
                 let measured = KernelChoices(measuring: configuration)
-                try AtomicFile.write(Array(encoder.encode(measured)), to: path)
+                try AtomicFile.write(Array(JSONEncoder.sorted(.prettyPrinted).encode(measured)), to: path)
                 let unusual = measured.convolutions.count {
                     $0.method != ConvolutionMethod(usualFor: $0.shape, $0.precision)
                 }

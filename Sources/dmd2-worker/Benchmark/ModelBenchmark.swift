@@ -2,7 +2,6 @@ import DMDDiffusion
 import DMDForecasts
 package import DMDKernels
 package import DMDPublished
-import DMDRuns
 import DMDTensors
 import Glibc
 
@@ -45,12 +44,7 @@ package struct ModelBenchmark {
     package func run(_ part: Part) throws(ModelFolderError) -> Row {
         let call = part == .decode ? try decoderCall() : try networkCall(part)
         call()
-        let seconds = median(
-            (0..<repeats).map { _ in
-                let start = monotonicSeconds()
-                call()
-                return monotonicSeconds() - start
-            })
+        let seconds = median((0..<repeats).map { _ in elapsedSeconds(call) })
         // Not before: the weights would keep packed forms that a dry run has never written.
         let operations = DryRun.calls(call).sum(\.operations)
         let peaks = MachinePeak.measure()

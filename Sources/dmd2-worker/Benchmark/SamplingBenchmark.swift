@@ -79,11 +79,7 @@ package struct SamplingBenchmark {
     private static func seconds(atLeast duration: Double, _ body: () -> Void) -> [Double] {
         if duration > 0 { body() }
         var seconds: [Double] = []
-        repeat {
-            let start = monotonicSeconds()
-            body()
-            seconds.append(monotonicSeconds() - start)
-        } while seconds.reduce(0, +) < duration
+        repeat { seconds.append(elapsedSeconds(body)) } while seconds.reduce(0, +) < duration
         return seconds
     }
 }

@@ -104,12 +104,12 @@ package struct Doctor {
         let settings = configuration.distil
         let batch = settings.batch / settings.microbatches
         if settings.teacher == .closedForm {
-            let check = ReconstructionCheck(.closedForm(like: denoiser), images, seed: seed, batch: batch)
+            let check = TeacherTrial(.closedForm(like: denoiser), images, seed: seed, batch: batch)
             report(check.finding(sigmas: triedSigmas, whose: "closed form", isComplete: true))
         } else if let stored {
             let teacher = FrozenTeacher(denoiser: denoiser, weights: stored.weights)
             report(
-                ReconstructionCheck(teacher, images, seed: seed, batch: batch).finding(
+                TeacherTrial(teacher, images, seed: seed, batch: batch).finding(
                     sigmas: triedSigmas, whose: describe(stored), isComplete: stored.isComplete
                 ) {
                     teacher.otherPrediction(on: images, sigmas: triedSigmas, seed: seed, batch: batch)

@@ -4,6 +4,7 @@ package import DMDCoordination
 import DMDDiffusion
 import DMDModels
 import DMDRules
+import DMDRuns
 package import DMDTraining
 import Glibc
 
@@ -85,11 +86,18 @@ package struct GanWeightCalibration {
         measured = max(end - updates, 0)..<end
     }
 
-    /// Runs it. Throws: `CalibrationImpossible` if one of the losses is off, and what reading data and teacher throws.
+    /// Runs it. Throws: `CommandFailure` if one of the losses is off, and what reading data and teacher throws.
     package func run(_ report: (Progress) -> Void = { _ in }) throws -> Result {
         let settings = configuration.distil
-        guard settings.criticGanWeight > 0 else { throw CalibrationImpossible.untrainedHead }
-        guard settings.matchingWeight > 0 else { throw CalibrationImpossible.noMatching }
+        guard settings.criticGanWeight > 0 else {
+            throw CommandFailure(
+                .badConfiguration, "distil.criticGanWeight is 0, so the discriminator is not trained: use 0.01")
+        }
+        guard settings.matchingWeight > 0 else {
+            throw CommandFailure(
+                .badConfiguration, "distil.matchingWeight is 0, so there is no matching gradient to compare with: use 1"
+            )
+        }
         let examples = try configuration.openPrompts() ?? configuration.kind.openPreparedData()
         let denoiser = Denoiser(configuration.network)
         let teacher = try StoredTeacher(configuration, denoiser: denoiser)
@@ -138,7 +146,10 @@ package struct GanWeightCalibration {
         }
         let (matching, gan) = (mean(.matchingGradient), mean(.ganGradient))
         guard let ratio = GradientRatio.of(updates), ratio > 0, ratio.isFinite else {
-            throw CalibrationImpossible.noGradient(matching: matching, gan: gan, weight: weight)
+            throw CommandFailure(
+                .badConfiguration,
+                "cannot divide the GAN gradient, \(gan) at weight \(weight), by the matching gradient, \(matching): begin with "
+                    + "another distil.ganWeight, or with more distil.studentUpdates")
         }
         return Round(gan_weight: weight, gradient_ratio: ratio, matching_gradient: matching, gan_gradient: gan)
     }
@@ -157,23 +168,4 @@ package struct GanWeightCalibration {
     private func isReached(by round: Round) -> Bool { distance(round) <= log(Self.tolerance) }
 
     private func distance(_ round: Round) -> Double { abs(log(round.gradient_ratio / fraction)) }
-}
-
-/// Why no GAN weight can be proposed.
-package enum CalibrationImpossible: ErrorWithExitStatus, Sendable, CustomStringConvertible {
-    case untrainedHead
-    case noMatching
-    case noGradient(matching: Double, gan: Double, weight: Double)
-
-    package var description: String {
-        switch self {
-        case .untrainedHead: "distil.criticGanWeight is 0, so the discriminator is not trained: use 0.01"
-        case .noMatching: "distil.matchingWeight is 0, so there is no matching gradient to compare with: use 1"
-        case .noGradient(let matching, let gan, let weight):
-            "cannot divide the GAN gradient, \(gan) at weight \(weight), by the matching gradient, \(matching): begin with "
-                + "another distil.ganWeight, or with more distil.studentUpdates"
-        }
-    }
-
-    package var exitStatus: ExitStatus { .badConfiguration }
 }

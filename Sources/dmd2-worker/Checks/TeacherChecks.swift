@@ -1,4 +1,3 @@
-package import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
 package import DMDTensors
@@ -75,19 +74,12 @@ extension NoiseSchedule {
     }
 }
 
-/// Says in words how a teacher did in a ``TeacherTrial``.
-package struct ReconstructionCheck {
-    private let trial: TeacherTrial
-
-    package init(_ teacher: FrozenTeacher, _ images: LabelledImages, seed: UInt64, batch: Int) {
-        trial = TeacherTrial(teacher, images, seed: seed, batch: batch)
-    }
-
+extension TeacherTrial {
     /// The verdict over these noise levels. `whose` names the teacher. If its training is not complete, a fault is only
     /// a warning. `cure` is asked for the advice if there is a fault; nil stands for the usual one.
     package func finding(sigmas: [Float], whose: String, isComplete: Bool, cure: () -> String? = { nil }) -> Finding {
         let name = "teacher"
-        let (levels, fault) = trial.run(sigmas: sigmas)
+        let (levels, fault) = run(sigmas: sigmas)
         let ratios = levels.map { "\(figure($0.sigma)): \(NumberText.figure($0.ratio))" }.joined(separator: ", ")
         let measured =
             "\(whose), error divided by that of the better simple formula, at sigma \(ratios) (above 1 is bad)"

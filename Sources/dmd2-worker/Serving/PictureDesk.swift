@@ -1,3 +1,4 @@
+import DMDPages
 import DMDRuns
 import Foundation
 import Synchronization

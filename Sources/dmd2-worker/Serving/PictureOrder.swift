@@ -1,3 +1,4 @@
+import DMDPages
 import DMDRuns
 
 /// The picture that a client of `dmd2 serve` wants. Equal orders make equal pictures.

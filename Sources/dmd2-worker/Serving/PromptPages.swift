@@ -1,3 +1,4 @@
+import DMDPages
 import DMDRuns
 
 /// Answers requests to `dmd2 serve`. It has no socket, and draws nothing itself.

@@ -72,9 +72,7 @@ struct BenchmarkFormat: ParsableArguments {
 
     /// The measurement on one line, its keys in order.
     static func line(_ measurement: some Encodable) throws -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return String(decoding: try encoder.encode(measurement), as: UTF8.self)
+        String(decoding: try JSONEncoder.sorted(.withoutEscapingSlashes).encode(measurement), as: UTF8.self)
     }
 }
 

@@ -9,7 +9,6 @@ import DMDLibrary
 import DMDModels
 import DMDPublished
 import DMDRuns
-import DMDShowers
 import DMDTraining
 import DMDTransforms
 import Foundation
@@ -49,14 +48,7 @@ struct CheckpointExportCommand: ParsableCommand {
     @Option(help: "The file or folder to write. An existing file is replaced.")
     var output: String
 
-    @Option(name: .customLong("for"), help: "Write the ONNX model for another program: par04, an example of Geant4.")
-    var program: ProgramOfONNX?
-
-    @Option(
-        help: ArgumentHelp(
-            "For par04: the depth of a layer. Default: the layers fill the example's detector of 153 mm.",
-            valueName: "millimetres"))
-    var layerDepth: Double?
+    @OptionGroup var host: HostProgramOptions
 
     @Flag(
         help:
@@ -74,12 +66,8 @@ struct CheckpointExportCommand: ParsableCommand {
     var json = false
 
     func validate() throws {
-        if named, !output.hasSuffix(".onnx") || program != nil || example != nil {
+        if named, !output.hasSuffix(".onnx") || host.program != nil || example != nil {
             throw ValidationError("--named needs an output that ends in .onnx, and does not go with --for or --example")
-        }
-        guard let layerDepth else { return }
-        guard program == .par04, layerDepth > 0, layerDepth.isFinite else {
-            throw ValidationError("--layer-depth is a number of millimetres above 0, and goes with --for par04 only")
         }
     }
 
@@ -95,7 +83,7 @@ struct CheckpointExportCommand: ParsableCommand {
         if role == .student, configuration.teacher.isONNX {
             return try writeOwnNetwork(export, configuration, step: checkpoint.manifest.step)
         }
-        if program == .par04 { return try writePar04(export, configuration) }
+        if host.program != nil { return try writeForHost(export, configuration) }
         if output.hasSuffix(".onnx") || output.hasSuffix(".c") { return try writeProgram(export, configuration) }
         let isOfModel = configuration.teacher.model != nil
         if isOfModel, role == .critic, example != nil {
@@ -112,14 +100,20 @@ struct CheckpointExportCommand: ParsableCommand {
             isOfModel && role == .student
             ? try writeStudentOfModel(export, configuration)
             : (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
-        if let example, !isOfModel { try DenoisingExample(export, configuration: configuration).write(to: example) }
-        let line = ExportLine(export, fingerprint, step: checkpoint.manifest.step, tensors: tensors, output: output)
+        if let example, !isOfModel { try ExportExample(export, configuration: configuration).write(to: example) }
+        try show(export, fingerprint, step: checkpoint.manifest.step, tensors: tensors)
+    }
+
+    private func show(_ export: WeightsExport, _ file: FileFingerprint, step: Int, tensors: Int) throws {
+        let line = ExportLine(
+            path: output, sha256: file.sha256, bytes: file.byteCount, role: role.rawValue, weights: export.values.name,
+            stage: role.stage, step: step, tensors: tensors)
         print(json ? try BenchmarkFormat.line(line) : line.text)
     }
 
     /// Writes the student of an ONNX teacher: weights for the user's class, or a model with its sampler.
     private func writeOwnNetwork(_ export: WeightsExport, _ configuration: RunConfiguration, step: Int) throws {
-        guard program == nil, output.hasSuffix(".safetensors") || output.hasSuffix(".onnx") && !half else {
+        guard host.program == nil, output.hasSuffix(".safetensors") || output.hasSuffix(".onnx") && !half else {
             throw CommandFailure(
                 .usage,
                 "--output \(output): the student of an ONNX teacher becomes .safetensors, or .onnx without --half and --for"
@@ -130,8 +124,7 @@ struct CheckpointExportCommand: ParsableCommand {
             try output.hasSuffix(".onnx")
             ? student.writeModel(to: output) : student.writeWeights(to: output, inHalfPrecision: half)
         if let example { try student.writeExample(to: example) }
-        let line = ExportLine(export, fingerprint, step: step, tensors: export.tensors.count, output: output)
-        print(json ? try BenchmarkFormat.line(line) : line.text)
+        try show(export, fingerprint, step: step, tensors: export.tensors.count)
     }
 
     /// Writes a student as an ONNX model or a C file.
@@ -153,7 +146,7 @@ struct CheckpointExportCommand: ParsableCommand {
         }
         if let example, let kind {
             let conditions = try kind.someConditions(count: 100)
-            try ArrayExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
+            try ExportExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
         }
         print("\(output): student as \(isC ? "a C file" : "an ONNX model"), \(export.values.name) weights")
         if let ranges = ranges(export) {
@@ -172,7 +165,7 @@ struct CheckpointExportCommand: ParsableCommand {
     }
 
     /// The conditions that the data have; nil if there are none, or if nobody knows them any more.
-    private func ranges(_ export: WeightsExport) -> String? {
+    func ranges(_ export: WeightsExport) -> String? {
         let limits = export.description.transform?.conditionLimits.filter { $0.range != nil } ?? []
         return limits.isEmpty ? nil : "the data have " + limits.map(\.text).listed(most: 4)
     }
@@ -186,35 +179,7 @@ struct CheckpointExportCommand: ParsableCommand {
             .usage, "--output \(path) would replace a C file that is not a student's; choose another name")
     }
 
-    /// Writes a student of showers for Geant4's example Par04, and prints a macro for it.
-    private func writePar04(_ export: WeightsExport, _ configuration: RunConfiguration) throws {
-        guard output.hasSuffix(".onnx"), example == nil else {
-            throw CommandFailure(.usage, "--for par04 writes an ONNX model; use --output NAME.onnx, without --example")
-        }
-        let student = try student(export, configuration)
-        guard let kind = configuration.kind as? ShowerKind, let mesh = try kind.par04Mesh(depthMillimetres: layerDepth)
-        else {
-            throw CommandFailure(
-                .usage,
-                "--for par04: the example has one condition, the energy, and equal layers of equal cells from radius 0, as "
-                    + "in the configuration electrons; for other data, leave --for out")
-        }
-        let (energy, doubt) = try kind.checkForPar04(mesh)
-        try student.writeONNX(to: output, about: [configuration.origin(of: export)], for: mesh)
-        print("# \(output): student for Geant4's example Par04, \(export.values.name) weights")
-        if let ranges = ranges(export).map({ "\($0), as MeV; Par04 does not keep to this range by itself" }) {
-            print("# \(ranges)")
-            StandardError.write("dmd2: \(doubt ?? ranges)\n")
-        }
-        print(
-            mesh.macro(
-                model: output, noiseCount: student.sigmas.count * student.noiseCount,
-                megaelectronvolts: energy))
-    }
-
-    private func student(
-        _ export: WeightsExport, _ configuration: RunConfiguration
-    ) throws -> Student {
+    func student(_ export: WeightsExport, _ configuration: RunConfiguration) throws -> Student {
         guard role == .student, configuration.teacher.model == nil else {
             throw CommandFailure(
                 .usage,
@@ -241,19 +206,16 @@ struct CheckpointExportCommand: ParsableCommand {
             let written = try export.write(
                 export.model(configuration), to: output, configuration, inHalfPrecision: half)
             // The folder's weights may be rounded, so the example is drawn with these.
-            if let example { try DrawingExample(ModelFolder(path: output), seed: seed).write(to: example) }
+            if let example { try ExportExample(ModelFolder(path: output), seed: seed).write(to: example) }
             return written
         }
-        if let example { try DrawingExample(export.model(configuration), seed: seed).write(to: example) }
+        if let example { try ExportExample(export.model(configuration), seed: seed).write(to: example) }
         guard configuration.distil.loraRank > 0, let names = configuration.teacher.model?.pipeline.adapterNames else {
             return (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
         }
         return try export.writeAdapters(to: output, alpha: alpha, names: names, inHalfPrecision: half)
     }
 }
-
-/// A program with its own form of ONNX models.
-enum ProgramOfONNX: String, ExpressibleByArgument, CaseIterable { case par04 }
 
 /// `--raw` or `--average`.
 enum ExportedValuesFlag: String, EnumerableFlag {
@@ -272,17 +234,6 @@ private struct ExportLine: Encodable {
     let stage: String
     let step: Int
     let tensors: Int
-
-    init(_ export: WeightsExport, _ fingerprint: FileFingerprint, step: Int, tensors: Int, output: String) {
-        path = output
-        sha256 = fingerprint.sha256
-        bytes = fingerprint.byteCount
-        role = export.role.rawValue
-        weights = export.values.name
-        stage = export.role.stage
-        self.step = step
-        self.tensors = tensors
-    }
 
     var text: String {
         "\(path): \(role), \(weights) weights of \(stage) step \(step), \(tensors) tensors, \(bytes) bytes, sha256 \(sha256)"

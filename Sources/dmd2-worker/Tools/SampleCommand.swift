@@ -30,11 +30,11 @@ struct SampleCommand: ParsableCommand {
 
               dmd2 sample ddpm-cifar10 --images 16 --output pictures.png
 
-            A student of a table or of arrays, such as showers, writes a file like that of the data:
+            A student of a table or of arrays writes a file like that of the data:
 
               dmd2 sample runs/table --examples 10000 --output events.csv
-              dmd2 sample runs/showers --images 10000 --output showers.h5
-              dmd2 sample runs/showers --images 1000 --conditions 65536 --output photons.h5
+              dmd2 sample runs/maps --examples 1000 --output maps.h5
+              dmd2 sample runs/maps --examples 1000 --conditions 293 --output warm.h5
 
             Name a folder to get a file for each picture:
 
@@ -229,11 +229,7 @@ struct SampleCommand: ParsableCommand {
             display.show("pictures", step: $0, of: count)
         }
         display.finish()
-        if format == .folder {
-            try pictures.writePNGs(toFolder: output)
-        } else {
-            try pictures.writePNG(to: output, columns: columns(count), cellSize: 2 * teacher.network.resolution)
-        }
+        try write(pictures, to: output, cellSize: 2 * teacher.network.resolution)
         print("\(output): \(counted(count, "picture")) by \(path)")
     }
 
@@ -319,14 +315,10 @@ struct SampleCommand: ParsableCommand {
         let captions = try captions()
         let output = try outputPath(of: captions[0])
         let pictures = try stableDiffusion.draw(model, captions, seed: seed ?? 0, guidance: prompts.guidance)
-        if format == .folder {
-            try pictures.writePNGs(toFolder: output)
-        } else if isForNumPy {
-            try pictures.writeArray(to: output)
-        } else if captions.count == 1 {
+        if captions.count == 1, format != .folder, !isForNumPy {
             try AtomicFile.write(pictures.png(), to: output)
         } else {
-            try pictures.writePNG(to: output, columns: columns(captions.count))
+            try write(pictures, to: output)
         }
         let steps = stableDiffusion.steps ?? model.standardSteps
         print("\(output): \(counted(captions.count, "picture")) by \(name), \(counted(steps, "step")) each")
@@ -341,8 +333,13 @@ struct SampleCommand: ParsableCommand {
         return (0..<(images ?? captions.count)).map { captions[$0 % captions.count] }
     }
 
-    /// Many pictures are in about as many rows as columns.
-    private func columns(_ count: Int) -> Int { Int(Double(count).squareRoot().rounded(.up)) }
+    /// Writes a folder, an array, or a sheet with about as many rows as columns.
+    private func write(_ pictures: Images, to output: String, cellSize: Int = 32) throws {
+        if format == .folder { return try pictures.writePNGs(toFolder: output) }
+        if isForNumPy { return try pictures.writeArray(to: output) }
+        let columns = Int(Double(pictures.count).squareRoot().rounded(.up))
+        try pictures.writePNG(to: output, columns: columns, cellSize: cellSize)
+    }
 
     private func drawPrompts() throws {
         let captions = try captions()
@@ -355,14 +352,8 @@ struct SampleCommand: ParsableCommand {
             of: captions, seed: seed ?? 0, guidance: prompts.guidance
         ) { display.show("pictures", step: $0, of: count) }
         display.finish()
-        if format == .folder {
-            try pictures.writePNGs(toFolder: output)
-        } else if isForNumPy {
-            try pictures.writeArray(to: output)
-        } else {
-            // A single picture is shown large.
-            try pictures.writePNG(to: output, columns: columns(count), cellSize: count == 1 ? 256 : 96)
-        }
+        // A single picture is shown large.
+        try write(pictures, to: output, cellSize: count == 1 ? 256 : 96)
         print(
             "\(output): \(counted(count, "picture")) by \(network.name), \(counted(network.calls, "network call")) each"
         )

@@ -1,6 +1,7 @@
 import ArgumentParser
 import DMDCoordination
 import DMDLibrary
+import DMDPages
 import DMDRuns
 import Glibc
 

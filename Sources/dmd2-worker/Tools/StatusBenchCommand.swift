@@ -40,9 +40,7 @@ struct StatusBenchCommand: ParsableCommand {
         let line = Latencies(
             queries: queries, p50_ms: percentile(50, of: milliseconds), p99_ms: percentile(99, of: milliseconds),
             max_ms: percentile(100, of: milliseconds))
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys]
-        print(String(decoding: try encoder.encode(line), as: UTF8.self))
+        print(try BenchmarkFormat.line(line))
     }
 
     private struct Latencies: Encodable {

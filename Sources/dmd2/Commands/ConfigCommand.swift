@@ -9,7 +9,7 @@ struct ConfigCommand: ParsableCommand {
         discussion: """
             Other commands take these names in place of a file. To change one, write it to a file of yours:
 
-              dmd2 config showers > mine.yaml
+              dmd2 config digits > mine.yaml
               dmd2 run mine.yaml
 
             With --minutes, it prints what dmd2 run would choose for these data:

@@ -62,10 +62,9 @@ struct SupervisedRun {
         let arguments = options.arguments(path: path, upTo: last)
         let settings = try settings(arguments)
         let folder = RunFolder(path: settings.run.folder)
-        let coordinator = CoordinatorProcess(folder: folder, arguments: arguments)
         let progress = ProgressDisplay(folder: folder, pace: pace)
 
-        let code = try await coordinator.run(showing: progress)
+        let code = try await CoordinatorProcess(folder: folder, arguments: arguments, progress: progress).run()
 
         if code == ExitStatus.done.rawValue {
             let judges = options.stopAfter == nil && last.map { $0 == .evaluate } ?? true

@@ -45,8 +45,8 @@ struct RegressionLossTests {
                 Variable(Tensor(pairs.noise.elements.map { scale * $0 }, pairs.noise.shape)), sigma: sigma,
                 condition: pairs.condition, .frozen(student)
             ).value.elements
-            let squares = zip(images, pairs.images.elements).map {
-                (Double($0) - Double($1)) * (Double($0) - Double($1))
+            let squares = zip(images, pairs.images.elements).map { (a: Float, b: Float) in Double(a) - Double(b) }.map {
+                $0 * $0
             }
             return squares.reduce(0, +) / Double(squares.count)
         }

@@ -4,14 +4,15 @@ import DMDCoordination
 import DMDDiffusion
 import DMDKernels
 import DMDModels
+import DMDRuns
 import DMDTensors
-import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
 
 @testable import DMDForecasts
 @testable import DMDRecipe
+@testable import DMDTraining
 
 /// A distillation that trains one more network, at every step.
 private final class WiderStage: TrainingStage {
@@ -290,7 +291,7 @@ struct LaunchForecastTests {
 
     @Test("Rates that lack a kernel are refused, and the error names it")
     func incompleteRates() throws {
-        #expect(throws: LaunchForecastError.incompleteRates(missing: ["AdamW"])) {
+        #expect(throws: CommandFailure(.badData, "the rates lack AdamW: measure them with dmd2 bench kernels --json")) {
             try LaunchForecast(
                 RunConfiguration(name: "digits"), ranks: [1], measured: try Self.rates(without: "AdamW"),
                 connection: Interconnect(

@@ -5,8 +5,8 @@ import Testing
     @Test("Weights and biases start within ±sqrt(1/fan-in), or at zero if the layer must not contribute")
     func initialisers() {
         var layout = ParameterLayout()
-        _ = ConvolutionLayer(&layout, "conv", inputs: 4, outputs: 8, kernel: 3, padding: 1)
-        _ = ConvolutionLayer(&layout, "last", inputs: 4, outputs: 8, kernel: 3, padding: 1, startsAtZero: true)
+        _ = ConvolutionLayer(&layout, "conv", inputs: 4, outputs: 8, kernel: 3)
+        _ = ConvolutionLayer(&layout, "last", inputs: 4, outputs: 8, kernel: 3, startsAtZero: true)
         _ = LinearLayer(&layout, "map", inputs: 25, outputs: 3)
         _ = NormalizationLayer(&layout, "norm", channels: 8)
         let bound = Float(1.0 / 6)

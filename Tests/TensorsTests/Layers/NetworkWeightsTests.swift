@@ -86,7 +86,7 @@ import Testing
     @Test("Frozen weights record nothing, and a convolution uses every update of its weights")
     func frozenWeightsAndUpdates() {
         var layout = ParameterLayout()
-        let layer = ConvolutionLayer(&layout, "conv", inputs: 1, outputs: 1, kernel: 1, padding: 0)
+        let layer = ConvolutionLayer(&layout, "conv", inputs: 1, outputs: 1, kernel: 1)
         let weights = NetworkWeights(layout)
         let x = Variable(Tensor([2], Shape(1, 1, 1, 1)))
         for value: Float in [3, 5] {

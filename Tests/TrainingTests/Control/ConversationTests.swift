@@ -1,10 +1,11 @@
 import DMDCoordination
 import DMDRuns
 import DMDTestSupport
-import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
+
+@testable import DMDTraining
 
 @Suite struct ConversationTests {
     private let stage = StageDeclaration(

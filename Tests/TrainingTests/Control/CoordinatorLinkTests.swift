@@ -2,10 +2,11 @@ import DMDCoordination
 import DMDFiles
 import DMDKernels
 import DMDRuns
-import DMDTraining
 import Foundation
 import Synchronization
 import Testing
+
+@testable import DMDTraining
 
 /// The coordinator's state machine behind a real socket, on a thread of its own.
 final class StandInCoordinator: Sendable {

@@ -1,10 +1,11 @@
 import DMDCoordination
 import DMDFiles
 import DMDRuns
-import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
+
+@testable import DMDTraining
 
 @Suite struct InProcessControlTests {
     private let run = TemporaryRun()

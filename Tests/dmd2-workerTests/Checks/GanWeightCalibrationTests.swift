@@ -91,8 +91,8 @@ struct GanWeightCalibrationTests {
             change(&configuration)
             _ = try GanWeightCalibration(configuration, fraction: 1).run()
         }
-        #expect(throws: CalibrationImpossible.self) { try calibrate { $0.distil.criticGanWeight = 0 } }
-        #expect(throws: CalibrationImpossible.self) { try calibrate { $0.distil.matchingWeight = 0 } }
+        #expect(throws: CommandFailure.self) { try calibrate { $0.distil.criticGanWeight = 0 } }
+        #expect(throws: CommandFailure.self) { try calibrate { $0.distil.matchingWeight = 0 } }
         #expect(throws: MissingTeacher.self) { try calibrate { _ in } }
     }
 }

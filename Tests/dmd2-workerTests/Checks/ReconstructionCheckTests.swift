@@ -1,5 +1,6 @@
 import DMDDatasets
 import DMDDiffusion
+import DMDFiles
 import DMDModels
 import DMDTensors
 import DMDTraining
@@ -15,8 +16,8 @@ struct ReconstructionCheckTests {
     private static func points() -> LabelledImages {
         let (mixture, count) = (GaussianMixture.eightModes, 2048)
         return LabelledImages(
-            pixels: mixture.points(count, seed: 3, set: 0), labels: [Int](repeating: 0, count: count), height: 1,
-            width: 1, channels: 2, classCount: 1)
+            pixels: mixture.points(count, seed: 3, set: 0), labels: [Int](repeating: 0, count: count),
+            shape: ExampleShape(arraySizes: [2]))
     }
 
     private static func exact(_ mixture: GaussianMixture) -> FrozenTeacher {
@@ -26,7 +27,7 @@ struct ReconstructionCheckTests {
 
     private static func finding(_ teacher: FrozenTeacher, _ images: LabelledImages, isComplete: Bool = true) -> Finding
     {
-        ReconstructionCheck(teacher, images, seed: 1, batch: 64)
+        TeacherTrial(teacher, images, seed: 1, batch: 64)
             .finding(sigmas: sigmas, whose: "teacher", isComplete: isComplete)
     }
 

@@ -2,7 +2,7 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import DMDRuns
+@testable import DMDPages
 @testable import dmd2_worker
 
 struct PictureDeskTests {

@@ -1,3 +1,4 @@
+import DMDPages
 import DMDRuns
 import Testing
 

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import DMDRuns
+@testable import DMDPages
 @testable import dmd2_worker
 
 struct PromptPagesTests {

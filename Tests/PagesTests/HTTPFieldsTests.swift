@@ -1,4 +1,4 @@
-import DMDRuns
+import DMDPages
 import Testing
 
 struct HTTPFieldsTests {

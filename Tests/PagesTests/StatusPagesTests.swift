@@ -1,4 +1,5 @@
 import DMDCoordination
+import DMDPages
 import DMDRuns
 import Foundation
 import Testing

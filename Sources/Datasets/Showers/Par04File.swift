@@ -5,7 +5,12 @@ import DMDFiles
 ///
 /// It is read as if it had the CaloChallenge's arrays `showers` and `incident_energies`, in MeV, and the `angle` of its name.
 struct Par04File {
-    static let values = "showers"
+    private static let values = "showers"
+
+    static let convention = ArrayContents.Convention(values: values, hasReversedAxes: true) { files, conditions in
+        Set(files.map(angle(ofFile:))).count > 1 && !conditions.contains("angle")
+            ? "the files have particles of several angles; add angle to data.conditions, or name one file" : nil
+    }
 
     private let path: String
     /// By ascending energy.

@@ -3,7 +3,7 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import DMDRuns
+@testable import DMDPages
 
 struct HTTPServerTests {
     /// A client without a library between the test and the bytes.

@@ -1,4 +1,5 @@
 import DMDFiles
+package import DMDTransforms
 
 /// The cells of Geant4's example Par04: equal cylinders, one behind the other.
 ///
@@ -22,14 +23,16 @@ package struct Par04Mesh: Sendable, Equatable {
     }
 
     /// What `setSizeConditionVector` is in the example's macros.
-    package static let conditionCount = 4
+    private static let conditionCount = 4
     /// In MeV, `fMaxEnergy` of the example.
-    package static let largestEnergy: Float = 1_024_000
+    private static let largestEnergy: Float = 1_024_000
     /// The detector in the example's macros: 90 times 1.4 mm of tungsten and 0.3 mm of silicon.
     private static let detectorMillimetres = 153.0
 
+    package var form: StudentGraph.SingleInput { (Self.conditionCount, Self.largestEnergy, places) }
+
     /// Where the data have the example's cells. In the data, the radius runs fastest, then the angle.
-    package var places: [Int] {
+    private var places: [Int] {
         (0..<radii * angles * layers).map { cell in
             let (radius, angle, layer) = (cell / layers / angles, cell / layers % angles, cell % layers)
             return (layer * angles + angle) * radii + radius

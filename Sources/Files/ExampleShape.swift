@@ -2,10 +2,12 @@
 ///
 /// Some are *channels*: different quantities at one place, such as colours or leads. Along the others, neighbours are alike. A row
 /// of a table has only channels, a series one further axis, a map two and a volume three.
-package struct ExampleShape: Sendable, Equatable {
+package struct ExampleShape: Sendable, Equatable, Codable {
     package let sizes: [Int]
     /// True for each axis of channels.
     package let areChannels: [Bool]
+    /// Nil for arrays and rows.
+    package private(set) var pictureSide: Int?
 
     /// Up to so many numbers in a single axis are taken for different quantities, and more for a series.
     package static let longestRow = 256
@@ -14,6 +16,7 @@ package struct ExampleShape: Sendable, Equatable {
 
     package init(pictureSide side: Int, channels: Int) {
         (sizes, areChannels) = ([side, side, channels], [side == 1, side == 1, true])
+        pictureSide = side
     }
 
     /// A single quantity on a grid.
@@ -51,14 +54,5 @@ package struct ExampleShape: Sendable, Equatable {
         }
         let grid = places(ofChannels: false)
         return places(ofChannels: true).map { first in grid.map { first + $0 } }
-    }
-}
-
-extension NetworkConfiguration {
-    /// The examples as the network sees them. An `mlp` sees an array as one axis.
-    package var exampleShape: ExampleShape {
-        if !arraySizes.isEmpty { return ExampleShape(arraySizes: arraySizes) }
-        return resolution == 1
-            ? ExampleShape(arraySizes: [imageChannels]) : ExampleShape(pictureSide: resolution, channels: imageChannels)
     }
 }

@@ -1,4 +1,5 @@
 package import DMDCoordination
+import DMDRuns
 
 /// Answers requests for the coordinator's HTTP pages. It has no socket of its own.
 package struct StatusPages: Sendable {
