@@ -19,8 +19,11 @@ let settings = plainSettings + [.unsafeFlags(["-Xcc", "-march=\(march)"])]
 let safeSettings = plainSettings + [.strictMemorySafety()]
 // Loops over pixels are 10 to 300 times slower at -Onone, which would make debug tests useless. A debug build compiles them
 // as a release build does. So the tests notice code on which the optimiser fails.
-let hotSettings =
-    settings + [.unsafeFlags(["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))]
+let optimisedInDebug = SwiftSetting.unsafeFlags(
+    ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
+let hotSettings = settings + [optimisedInDebug]
+// For modules without such loops, this compiles faster than -O.
+let optimisedForSize = SwiftSetting.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 /// A module of this project. SwiftPM wants names that no other package in a build has, so each begins with DMD; the folder
 /// does without.
@@ -41,7 +44,7 @@ func cLibrary(_ name: String, pkgConfig: String? = nil) -> Target {
 func program(
     _ name: String, _ dependencies: [Target.Dependency], _ swiftSettings: [SwiftSetting] = plainSettings
 ) -> Target {
-    .executableTarget(name: name, dependencies: dependencies, swiftSettings: swiftSettings)
+    .executableTarget(name: name, dependencies: dependencies, swiftSettings: swiftSettings + [optimisedForSize])
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency], resources: [Resource]? = nil) -> Target {
@@ -96,8 +99,10 @@ let package = Package(
         // Foundations. A module imports only those before it.
         module("Devices", ["CDMDPJRT"], plainSettings),
         module("Kernels", ["DMDDevices", "CDMDOpenBLAS", "CDMDOneDNN", "CDMDOpenMP", "CDMDVector"], hotSettings),
-        module("Coordination", [], safeSettings),
-        module("Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF"], plainSettings),
+        module("Coordination", [], safeSettings + [optimisedForSize]),
+        module(
+            "Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF"],
+            plainSettings + [optimisedInDebug]),
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
         module(
             "Datasets",
@@ -107,13 +112,13 @@ let package = Package(
             ]),
         module(
             "Runs", ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams],
-            plainSettings),
-        module("Pages", ["DMDRuns", "DMDCoordination"] + nio, plainSettings),
+            plainSettings + [optimisedForSize]),
+        module("Pages", ["DMDRuns", "DMDCoordination"] + nio, plainSettings + [optimisedForSize]),
         // The method and the networks
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "CDMDXGBoost"], hotSettings),
-        module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
+        module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], settings + [optimisedForSize]),
         module(
             "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
@@ -143,7 +148,7 @@ let package = Package(
             [
                 "DMDFiles", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDRuns", "DMDTensors",
                 "DMDTraining", "DMDTransforms", "DMDModels",
-            ]),
+            ], settings + [optimisedForSize]),
         module(
             "Arrays",
             [
@@ -168,14 +173,14 @@ let package = Package(
             [
                 "DMDFiles", "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels",
                 "DMDEvaluation", "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
-            ]),
+            ], settings + [optimisedForSize]),
         module(
             "Recipe",
             [
                 "DMDForecasts", "DMDTraining", "DMDTransforms", "DMDApplications", "DMDPublished", "DMDArrays",
                 "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns",
                 "DMDFiles", "DMDCoordination",
-            ]),
+            ], settings + [optimisedForSize]),
         // The programs
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
         program(
