@@ -91,8 +91,12 @@ struct GanWeightCalibrationTests {
             change(&configuration)
             _ = try GanWeightCalibration(configuration, fraction: 1).run()
         }
-        #expect(throws: CommandFailure.self) { try calibrate { $0.distil.criticGanWeight = 0 } }
-        #expect(throws: CommandFailure.self) { try calibrate { $0.distil.matchingWeight = 0 } }
+        let untrained = "distil.criticGanWeight is 0, so the discriminator is not trained: use 0.01"
+        #expect(throws: CommandFailure(.badConfiguration, untrained)) {
+            try calibrate { $0.distil.criticGanWeight = 0 }
+        }
+        let unmatched = "distil.matchingWeight is 0, so there is no matching gradient to compare with: use 1"
+        #expect(throws: CommandFailure(.badConfiguration, unmatched)) { try calibrate { $0.distil.matchingWeight = 0 } }
         #expect(throws: MissingTeacher.self) { try calibrate { _ in } }
     }
 }
