@@ -26,8 +26,16 @@ def on_levels(samples: np.ndarray, levels: np.ndarray) -> np.ndarray:
     return levels[np.searchsorted((levels[1:].astype("f8") + levels[:-1]) / 2, samples)]
 
 
-def columns(training: pandas.DataFrame) -> Features:
-    """A table's numbers, standardised, and its classes one-hot."""
+def on_channel_levels(samples: np.ndarray, real: np.ndarray) -> np.ndarray:
+    """Each channel on the levels that it has in the real examples."""
+    channels = zip(samples.swapaxes(0, 1), real.swapaxes(0, 1), strict=True)
+    return np.stack([on_levels(drawn, np.unique(known)) for drawn, known in channels], 1)
+
+
+def columns(training: Examples) -> Features:
+    """A table's numbers, standardised, and its classes one-hot. The rows of an array stay as they are."""
+    if isinstance(training, np.ndarray):
+        return np.asarray
     known = pandas.get_dummies(training, dtype=float)
     scale = known.std().where(known.columns.isin(training.columns), 1).replace(0, 1)
 

@@ -72,8 +72,8 @@ def compare(kind: Kind, real: Split, samples: Mapping[str, Examples]) -> dict[st
         if found.shape != unseen.shape or not np.isfinite(found).all():
             raise Failure(f"the {name}'s samples must be finite and of the shape {unseen.shape}; see the run's report")
     if kind not in ("table", "showers"):
-        levels = np.union1d(known, unseen)
-        samples = {name: features.on_levels(examples, levels) for name, examples in samples.items()}
+        both = np.concatenate([known, unseen])
+        samples = {name: features.on_channel_levels(examples, both) for name, examples in samples.items()}
 
     usual = nearest_distance(unseen, known)
     scores = {name: Scores(novelty=nearest_distance(numbers(x), known) / usual) for name, x in samples.items()}
