@@ -37,15 +37,15 @@ class Trial:
     def run(self) -> Path:
         return self.folder / "runs" / self.training.stem
 
-    def train(self) -> Timing:
-        """An interrupted run begins again, because its time counts."""
+    def train(self, *options: str) -> Timing:
+        """`options` are those of `dmd2 run`. An interrupted run begins again, because its time counts."""
         record = self.folder / "timing.json"
         if not record.exists():
             shutil.rmtree(self.folder, ignore_errors=True)
             self.folder.mkdir(parents=True)
             keys = self.settings if self.seed == DEFAULT_SEED else (*self.settings, f"run.seed={self.seed}")
             start = time.monotonic()
-            self.dmd2("run", self.training, f"--minutes={self.minutes:g}", *(f"--set={key}" for key in keys))
+            self.dmd2("run", self.training, f"--minutes={self.minutes:g}", *options, *(f"--set={key}" for key in keys))
             save(Timing(time.monotonic() - start, machine(), commit()), record)
         return Timing(**json.loads(record.read_text()))
 
