@@ -84,6 +84,19 @@ struct ONNXRunTests {
         #expect(export.tensors.allSatisfy { written[String($0.name.trimmingPrefix("model."))]?.shape == $0.shape })
     }
 
+    @Test("What the teacher draws beyond the student's range does not move the student", arguments: [true, false])
+    func imitationBeyondRange(clips: Bool) throws {
+        try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
+        let runs = [TemporaryRun(), TemporaryRun()]
+        let hashes = try zip(runs, [2, 3]).map { run, steps in
+            let settings = try configuration(
+                run, "network.studentRange=[100, 101]", "imitate.clipsSamples=\(clips)", "imitate.distance=squares",
+                "network.prediction=denoiser", "imitate.steps=3", "imitate.teacherSteps=\(steps)")
+            return try runAllStages(settings, upTo: .imitate)
+        }
+        #expect((hashes[0] == hashes[1]) == clips)
+    }
+
     @Test("Data with other axes than the ONNX teacher's are refused, and so is an untrained teacher")
     func refusals() throws {
         try write(["x": [2, 8, 8], "turned": [8, 8, 2], "tokens": [5, 6], "mask": [5]], teacher: "cross-attention")

@@ -17,5 +17,6 @@ extension RunConfiguration {
         FormerDefault("data.transform", upTo: 4, "linear"),
         FormerDefault("coordinator.setbacks", upTo: 4, "0"),
         FormerDefault("precision.flushesSubnormals", upTo: 4, "false"),
+        FormerDefault("imitate.clipsSamples", upTo: 5, "false"),
     ]
 }

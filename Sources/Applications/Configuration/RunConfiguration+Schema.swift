@@ -294,6 +294,9 @@ extension RunConfiguration: ConfigurationFile {
             "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours",
             before: .squares),
         ConfigurationKey(
+            "imitate.clipsSamples", \.imitate.clipsSamples, .any,
+            "clip the teacher's samples to network.studentRange, so that the student can reach them", before: false),
+        ConfigurationKey(
             "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",
             binding: .never, before: 500),

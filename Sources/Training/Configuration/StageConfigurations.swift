@@ -125,6 +125,9 @@ package struct ImitationConfiguration: Sendable, Equatable {
 
     package var distance = Distance.squares
 
+    /// A target beyond the student's range is never reached, so it would push the weights outwards without end.
+    package var clipsSamples = true
+
     /// Steps take turns among so many batches of pairs.
     static let batchesInTurn = 32
 

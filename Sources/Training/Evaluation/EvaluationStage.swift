@@ -22,10 +22,7 @@ package struct GeneratorPair {
 
     /// Those of any sampler, clipped as the student's are.
     func images(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
-        let images = sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition)
-        guard let range = teacher.denoiser.studentRange else { return images }
-        return Tensor(
-            images.elements.map { $0.isFinite ? min(max($0, range.lowerBound), range.upperBound) : $0 }, images.shape)
+        teacher.clipped(sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition))
     }
 
     /// The student's images. The first call starts from the same noise. Each further call adds noise with the next

@@ -22,7 +22,7 @@ package final class ImitationStage: TrainingStage {
 
     private let step: DistillationStep
     private let teacher: FrozenTeacher, sampler: any TeacherSampler
-    private let reuse: Int
+    private let settings: ImitationConfiguration
     private let distance: ImageDistance
     private let seed: UInt64
     /// The pairs in use, by their first sample. They follow from it, so a restart makes them again.
@@ -38,7 +38,7 @@ package final class ImitationStage: TrainingStage {
         let (settings, distil) = (configuration.imitate, configuration.distil)
         (goal, checkpointInterval) = (.steps(count: settings.steps), settings.checkpointEverySteps)
         (microbatches, batch) = (distil.microbatches, distil.batch)
-        (self.images, self.seed, reuse, sampler) = (images, seed, settings.reuse, configuration.imitationSampler)
+        (self.images, self.seed, self.settings, sampler) = (images, seed, settings, configuration.imitationSampler)
         teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
         step = DistillationStep(denoiser, distil)
         let network = configuration.network
@@ -61,11 +61,11 @@ package final class ImitationStage: TrainingStage {
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
-        let round = index / (Self.batchesInTurn * reuse)
+        let round = index / (Self.batchesInTurn * settings.reuse)
         let number = round * Self.batchesInTurn + index % Self.batchesInTurn
         let first = number * batch + microbatch * microbatchSize
         let own = try pairs[first] ?? makePairs(first: first, number: number, microbatch: microbatch)
-        let isLastUse = (index / Self.batchesInTurn + 1).isMultiple(of: reuse)
+        let isLastUse = (index / Self.batchesInTurn + 1).isMultiple(of: settings.reuse)
         pairs[first] = isLastUse ? nil : own
         return [
             "loss": step.regressionGradient(
@@ -81,7 +81,8 @@ package final class ImitationStage: TrainingStage {
         let made = sampler.sample(
             teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigmas[call]] : []
         ) { input = $0 }
-        return NoiseImagePairs(call: call, noise: input, images: made, condition: condition)
+        let targets = settings.clipsSamples ? teacher.clipped(made) : made
+        return NoiseImagePairs(call: call, noise: input, images: targets, condition: condition)
     }
 
     /// It reads only the conditions of examples, and only now and then.
