@@ -9,7 +9,7 @@ package struct ExampleNoun: RawRepresentable, Codable, Sendable, Equatable {
 
     /// Nil unless it is a short word in small letters, because it comes in a message and goes to a terminal.
     package init?(rawValue: String) {
-        guard rawValue.count < 24, rawValue.allSatisfy({ $0.isASCII && $0.isLowercase }) else { return nil }
+        guard rawValue.count < 24, rawValue.isPlainWord(), rawValue.allSatisfy(\.isLowercase) else { return nil }
         self.init(rawValue)
     }
 

@@ -122,6 +122,8 @@ package struct CrossEntropy {
 /// Shape: logits `[N, classes]`, row-major.
 package func classAgreement(requested: [Int], logits: [Float]) -> Double {
     let classes = logits.count / max(1, requested.count)
+    precondition(logits.count == classes * requested.count, "classAgreement: each image needs a row of logits")
+    precondition(requested.allSatisfy((0..<classes).contains), "classAgreement: a requested class has no logit")
     let agreeing = requested.enumerated().count { image, label in
         (0..<classes).max { logits[image * classes + $0] < logits[image * classes + $1] } == label
     }

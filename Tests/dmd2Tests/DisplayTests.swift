@@ -27,7 +27,7 @@ struct DisplayTests {
         var status = try sampleStatus()
         status.noun = .series
         #expect(ProgressLine.plain(status).contains("312 series/s"))
-        #expect(ExampleNoun(rawValue: "\u{1B}[2J") == nil)
+        #expect(ExampleNoun(rawValue: "\u{1B}[2J") == nil && ExampleNoun(rawValue: "") == nil)
         (status.noun, status.imagesPerSecond) = (ExampleNoun(rawValue: "shower"), 0.25)
         #expect(ProgressLine.plain(status).contains("4 s a shower"))
     }
