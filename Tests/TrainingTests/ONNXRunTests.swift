@@ -97,6 +97,20 @@ struct ONNXRunTests {
         #expect((hashes[0] == hashes[1]) == clips)
     }
 
+    @Test("The regression's targets lie in the student's range", arguments: [true, false])
+    func pairsBeyondRange(clips: Bool) throws {
+        try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
+        let runs = [TemporaryRun(), TemporaryRun()]
+        let hashes = try zip(runs, [2, 3]).map { run, steps in
+            let settings = try configuration(
+                run, "network.studentRange=[100, 101]", "imitate.clipsSamples=\(clips)", "network.prediction=denoiser",
+                "distil.regressionWeight=1", "distil.regressionDistance=mse", "distil.pairs=8",
+                "distil.pairHeunSteps=\(steps)")
+            return try runAllStages(settings, upTo: .distil)
+        }
+        #expect((hashes[0] == hashes[1]) == clips)
+    }
+
     @Test("Data with other axes than the ONNX teacher's are refused, and so is an untrained teacher")
     func refusals() throws {
         try write(["x": [2, 8, 8], "turned": [8, 8, 2], "tokens": [5, 6], "mask": [5]], teacher: "cross-attention")

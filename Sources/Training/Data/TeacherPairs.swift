@@ -19,6 +19,8 @@ package struct TeacherPairs {
     private let calls: Int
     private let condition: ConditionOfPairs
     private let seed: UInt64
+    /// Brings drawn images within the student's reach.
+    fileprivate var target: (Tensor) -> Tensor = { $0 }
 
     /// Returns the teacher's condition for some pairs.
     package typealias ConditionOfPairs = (_ pairs: [Int]) throws -> Condition
@@ -57,25 +59,23 @@ package struct TeacherPairs {
             stream.integer(in: 0...images.shape[0] - 1, step: step, sample: firstSample + $0)
         }
         let shape = [images.shape[1] / calls] + images.shape.list.dropFirst(2)
-        let drawn = NoiseImagePairs(
-            call: call, noise: Tensor(uninitialized: Shape([count] + shape)),
-            images: Tensor(uninitialized: Shape([count] + shape)),
-            condition: try condition(pairs))
+        let sizes = Shape([count] + shape)
+        let (inputs, drawn) = (Tensor(uninitialized: sizes), Tensor(uninitialized: sizes))
         let size = shape.reduce(1, *)
         for (n, pair) in pairs.enumerated() {
             let stored = images.samples(pair..<pair + 1).buffer
             func image(_ number: Int) -> Slice<UnsafeMutableBufferPointer<Float>> {
                 stored[number * size..<(number + 1) * size]
             }
-            _ = drawn.images.samples(n..<n + 1).buffer.update(fromContentsOf: image(calls - 1))
-            let noise = drawn.noise.samples(n..<n + 1).buffer
+            _ = drawn.samples(n..<n + 1).buffer.update(fromContentsOf: image(calls - 1))
+            let noise = inputs.samples(n..<n + 1).buffer
             if call > 0 {
                 _ = noise.update(fromContentsOf: image(call - 1))
             } else {
                 _ = noise.update(fromContentsOf: Self.noise(pair..<pair + 1, shape: shape, seed: seed).elements)
             }
         }
-        return drawn
+        return NoiseImagePairs(call: call, noise: inputs, images: target(drawn), condition: try condition(pairs))
     }
 }
 
@@ -86,6 +86,7 @@ struct PairSource {
     let files: BatchFiles
     private let teacher: FrozenTeacher, sampler: any TeacherSampler
     private let condition: TeacherPairs.ConditionOfPairs
+    private let clipsSamples: Bool
 
     init(_ configuration: RunConfiguration, _ teacher: FrozenTeacher, _ examples: any ExampleSource) {
         let (settings, network, seed) = (configuration.distil, configuration.network, configuration.run.seed)
@@ -108,6 +109,7 @@ struct PairSource {
                 batch: configuration.evaluate.batch, count: settings.pairs
             ).keepingBatch
         (self.identity, self.teacher, sampler) = (identity, teacher, configuration.pairSampler)
+        clipsSamples = configuration.imitate.clipsSamples
     }
 
     private var imageSizes: [Int] { Array(teacher.denoiser.shape(1).list.dropFirst()) }
@@ -137,7 +139,9 @@ struct PairSource {
     }
 
     private func pairs(_ images: Tensor) -> TeacherPairs {
-        TeacherPairs(images, calls: calls, seed: identity.seed, condition: condition)
+        var pairs = TeacherPairs(images, calls: calls, seed: identity.seed, condition: condition)
+        if clipsSamples { pairs.target = teacher.clipped }
+        return pairs
     }
 }
 
