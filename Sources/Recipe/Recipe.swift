@@ -110,8 +110,7 @@ package struct Recipe {
         var found = Fingerprint(of: sample.examples, run.kind, weightCount: weightCount)
         found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
         fingerprint = found
-        var sized = draft
-        Choices(for: sized, found, sized.run.kind).apply(to: &draft)
+        Choices(for: draft, found, run.kind).apply(to: &draft)
         if !run.network.baseline.channels.isEmpty, let rest = found.guess?.rest {
             let percent = NumberText.figure(100 * rest.deviation / found.spectrum.deviation)
             draft.notes.append(
@@ -131,9 +130,6 @@ package struct Recipe {
                 &$0, pace, exampleCount: count, mostInMemory: mostJudged, budget, isGiven: givenKeys.contains)
         }
         pace.data.evaluated = run.kind.evaluatedCount(of: examples)
-        // The timing needs the choices, and learning rates may follow from the length that it gives.
-        sized.run.distil.studentUpdates = run.distil.studentUpdates
-        Choices(for: sized, found, sized.run.kind).apply(to: &draft)
         draft.notes += summary(survey, weightCount: weightCount)
     }
 

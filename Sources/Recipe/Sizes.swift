@@ -178,8 +178,7 @@ package enum Sizes {
     // MARK: - Time
 
     /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
-    private static let teacherShare = 0.15, imitationShare = 0.1, classifierShare = 0.05
-    private static let detailImitationShare = 0.5
+    private static let teacherShare = 0.15, classifierShare = 0.05
     /// The classifier is small, and gains little from more.
     private static let mostClassifierSteps = 4000.0
     /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
@@ -237,8 +236,7 @@ package enum Sizes {
         set(.teacher, "teacher.steps", \.teacher.steps, share: teacherShare)
         let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
         set(.classifier, "classifier.steps", \.classifier.steps, share: classifying)
-        let usual = run.imitate.distance == .detail ? detailImitationShare : imitationShare
-        set(.imitate, "imitate.steps", \.imitate.steps, share: Regime(of: run.kind).imitationShare ?? usual)
+        set(.imitate, "imitate.steps", \.imitate.steps, share: Regime(of: run.kind).imitationShare(run))
         set(.distil, "distil.studentUpdates", \.distil.studentUpdates, share: max(0.1, rest / training))
     }
 

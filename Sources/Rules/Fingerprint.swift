@@ -39,9 +39,9 @@ package struct Fingerprint: Sendable, Encodable {
         // Latents do not exist before the run, and their pictures say nothing about them.
         guard run.network.isForeign, run.data.autoencoder.isEmpty else { return }
         bounds = ValueLevels(sample).bounds.map { $0.map(Double.init) }
-        let shape = run.network.exampleShape
-        if weightCount >= Regime.largeWeightCount, shape.gridSizes.count == 2, !run.network.hasMapConditions {
-            waves = Wave.strongest(Regime.waveCount, in: sample, sizes: shape.sizes)
+        let (shape, waveCount) = (run.network.exampleShape, Regime.waveCount(weightCount: weightCount))
+        if waveCount > 0, shape.gridSizes.count == 2, !run.network.hasMapConditions {
+            waves = Wave.strongest(waveCount, in: sample, sizes: shape.sizes)
         }
     }
 }

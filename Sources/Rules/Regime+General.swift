@@ -5,8 +5,8 @@ import DMDTraining
 import Foundation
 
 extension Regime {
-    /// From here on, layers are wide enough for bfloat16 to pay, and a run of hours has few updates.
-    static let largeWeightCount = 5_000_000
+    /// From here on, layers are wide enough for bfloat16 to pay.
+    private static let bfloat16WeightCount = 5_000_000
 
     /// The rules for a teacher that the run trains. All other regimes begin with them.
     package static let general = Regime().with([
@@ -15,7 +15,7 @@ extension Regime {
         },
         // A processor without bfloat16 computes in float32 anyway.
         Rule(\.precision, "bfloat16 pays for a network this large") {
-            let pays = $0.draft.network.backbone.family.hasBFloat16 && $0.fingerprint.weightCount >= largeWeightCount
+            let pays = $0.draft.network.backbone.family.hasBFloat16 && $0.fingerprint.weightCount >= bfloat16WeightCount
             return PrecisionConfiguration(all: pays ? .bfloat16 : .float32)
         },
 
@@ -37,9 +37,12 @@ extension Regime {
         Rule(\.teacher.learningRate, "lower for a large network") { $0.rate(\.teacher.learningRate).readable() },
         Rule(\.imitate.learningRate, "lower for a large network") { $0.rate(\.imitate.learningRate).readable() },
         Rule(\.distil.studentLearningRate, "lower for a large network, and for several calls") {
-            $0.studentRate.readable()
+            // Each of several calls learns from a part of the batch, and their errors add up.
+            ($0.rate(\.distil.studentLearningRate) / ($0.hasOneCall ? 1 : 2)).readable()
         },
-        Rule(\.distil.criticLearningRate, "lower for a large network") { $0.criticRate.readable() },
+        Rule(\.distil.criticLearningRate, "lower for a large network") {
+            $0.rate(\.distil.criticLearningRate).readable()
+        },
     ])
 }
 
@@ -95,10 +98,4 @@ extension Choices {
     fileprivate func rate(_ key: KeyPath<RunConfiguration, Double>) -> Double {
         draft.withPresets[keyPath: key] * min(1, cbrt(Self.usualWeightCount / Double(fingerprint.weightCount)))
     }
-
-    private var lengthFactor: Double { regime.lengthFactor(draft.distil.studentUpdates) }
-
-    /// A student of several calls has half, because each call learns from a part of the batch, and their errors add up.
-    package var studentRate: Double { rate(\.distil.studentLearningRate) * lengthFactor / (hasOneCall ? 1 : 2) }
-    package var criticRate: Double { rate(\.distil.criticLearningRate) * lengthFactor }
 }

@@ -1,13 +1,43 @@
 import DMDDiffusion
 import DMDModels
 import DMDTraining
+import Foundation
 
 extension Regime {
     /// Fractions of the data's standard deviation: a baseline must leave less than the first, and is taken to leave at least the second.
     private static let mostRest = 1.0 / 3, leastRest = 3e-3
 
+    /// A teacher gets no waves up to the first number of weights, and all of them from the second.
+    private static let smallWeightCount = 1e6, largeWeightCount = 25e6
+    private static let mostWaves = 64.0
+    /// The fraction of the waves that stand out of the first noise of a student with one call.
+    private static let visibleShare = 0.375
+
+    static func waveCount(weightCount: Int) -> Int {
+        let share = log(Double(weightCount) / smallWeightCount) / log(largeWeightCount / smallWeightCount)
+        return Int((mostWaves * min(1, max(0, share))).rounded())
+    }
+
+    /// A value between that for a small teacher, which has no waves, and that for a large one, which has all.
+    private static func between(small: Double, large: Double, _ waves: [Wave]) -> Double {
+        (small + (large - small) * min(1, Double(waves.count) / mostWaves)).readable()
+    }
+
+    /// Moves a key from its preset towards `large`.
+    private static func withWaves(
+        _ key: any WritableKeyPath<RunConfiguration, Double> & Sendable, _ reason: String,
+        large: @escaping @Sendable (Choices) -> Double
+    ) -> Rule {
+        Rule(key, reason) {
+            $0.waves.isEmpty ? nil : between(small: $0.draft.withPresets[keyPath: key], large: large($0), $0.waves)
+        }
+    }
+
     /// Somebody else's network sees data that are not whitened. Matching is then slow to find their fine structure, so a student of
     /// one call learns that by imitation.
+    ///
+    /// The larger a network for pictures is, the fewer updates it gets, and the nearer its student must start to what it knows. The
+    /// teacher's denoiser is a fair student where only a few waves stand out of the noise, so a short imitation will do.
     static let foreignTeacher = general.with([
         Rule(\.network.sigmaData, "the standard deviation of the data") {
             $0.draft.network.prediction == .edm ? nil : $0.dataDeviation
@@ -27,43 +57,45 @@ extension Regime {
             guard $0.hasBaseline, let guess = $0.fingerprint.guess else { return nil }
             return max(guess.rest.deviation, leastRest * $0.fingerprint.spectrum.deviation).readable()
         },
-        Rule(\.network.directStudent, "the student need not carry its input through its layers") {
-            $0.hasOneCall && ([.epsilon, .flow, .reverseFlow].contains($0.draft.network.prediction) || $0.hasBaseline)
+        Rule(\.network.directStudent, "the student returns its difference from the baseline") {
+            $0.hasOneCall && $0.hasBaseline
         },
-        Rule(\.teacher.sampler, .dpmSolver, "it suits teachers that were trained elsewhere"),
-        Rule(\.evaluate.teacherHeunSteps, 20, "enough for this sampler"),
-        Rule(\.imitate.distance, "the student learns fine detail by imitation") { $0.hasOneCall ? .detail : nil },
-        Rule(\.imitate.teacherSteps, "the student needs accurate samples to imitate") { $0.hasOneCall ? 20 : 12 },
-        Rule(\.imitate.reuse, "accurate samples take long to draw") { $0.hasOneCall ? 6 : nil },
-    ]) { $0.cheapCallOperations = 5e6 }
-
-    static let waveCount = 64
-    /// The waves that stand out of the first noise of a student with one call.
-    private static let visibleWaves = 24
-
-    /// A large network for pictures gets few updates, so its student must start near to what it knows. The teacher's denoiser is a fair
-    /// student where only a few waves stand out of the noise, so a short imitation will do.
-    static let largeTeacher = foreignTeacher.with([
-        Rule(\.network.startWaves, "the strongest waves of the data") {
+        Rule(\.network.startWaves, "the strongest waves of the data, more of them for a larger teacher") {
             $0.fingerprint.waves.map {
                 Wave(frequencies: $0.frequencies, mean: $0.mean.readable(digits: 3), deviation: $0.deviation.readable())
             }
         },
-        Rule(\.distil.studentSigmas, "only a few waves stand out of this noise") {
-            let deviations = $0[\.network.startWaves].map(\.deviation).sorted(by: >)
-            let level = deviations[min(deviations.count - 1, visibleWaves / $0.calls)]
+        Rule(\.distil.studentSigmas, "enough noise to hide the patterns that the student's start lacks") {
+            let deviations = $0.waves.map(\.deviation).sorted(by: >)
+            guard !deviations.isEmpty else { return $0.studentSigmas(from: $0.hidingSigma) }
+            let level = deviations[Int(visibleShare * Double(deviations.count)) / $0.calls]
             return $0.studentSigmas(from: min(max(level, 2 * $0.deviation), $0.hidingSigma.readable()))
         },
-        Rule(\.network.directStudent, false, "the student begins as the teacher's denoiser"),
-        Rule(\.imitate.distance, .detail, "the student learns fine detail by imitation"),
-        Rule(\.imitate.teacherSteps, 12, "enough from this low noise level"),
-        Rule(\.imitate.reuse, 4, "the imitation is short"),
-        Rule(\.distil.observableShare, 0, "summary statistics would take grain for detail"),
-        Rule(\.distil.coverageShare, 0, "summary statistics would take grain for detail"),
+
+        Rule(\.evaluate.teacherHeunSteps, 20, "a few more for data that are not whitened"),
+        Rule(\.imitate.distance, "the student learns fine detail by imitation") {
+            $0.hasOneCall || !$0.waves.isEmpty ? .detail : nil
+        },
+        Rule(\.imitate.teacherSteps, "the student needs accurate samples to imitate") {
+            $0.hasOneCall ? Int(between(small: 20, large: 12, $0.waves)) : 12
+        },
+        Rule(\.imitate.reuse, "accurate samples take long to draw") {
+            $0.hasOneCall ? Int(between(small: 6, large: 4, $0.waves).rounded()) : nil
+        },
+
+        withWaves(\.distil.observableShare, "summary statistics would take grain for detail") { _ in 0 },
+        withWaves(\.distil.coverageShare, "summary statistics would take grain for detail") { _ in 0 },
         // With several calls, matching soon reaches the teacher.
-        Rule(\.distil.ganShare, "the teacher leads with one call, the discriminator with more") {
+        withWaves(\.distil.ganShare, "the teacher leads with one call, the discriminator with more") {
             $0.hasOneCall ? 0.3 : 1.5
         },
-        Rule(\.distil.levelShift, 0.6, "low noise levels matter most for detail"),
-    ]) { $0.imitationShare = 0.1 }
+        withWaves(\.distil.levelShift, "low noise levels matter most for detail") { _ in 0.6 },
+    ]) {
+        $0.cheapCallOperations = 5e6
+        $0.imitationShare = { between(small: general.imitationShare($0), large: 0.1, $0.network.startWaves) }
+    }
+}
+
+extension Choices {
+    fileprivate var waves: [Wave] { self[\.network.startWaves] }
 }

@@ -1,3 +1,4 @@
+import DMDDiffusion
 package import DMDModels
 package import DMDTraining
 
@@ -25,10 +26,10 @@ package struct Regime: Sendable {
     package var ownWorkload: Workload?
     /// A network with cheaper calls gets the batch of rows, because a smaller one would take less time than the optimiser.
     package var cheapCallOperations = 0.0
-    /// The fraction of the training time; nil if it follows from `imitate.distance`.
-    package var imitationShare: Double?
-    /// The factor of the student's and the critic's learning rate, for a number of the student's updates.
-    package var lengthFactor: @Sendable (_ updates: Int) -> Double = { _ in 1 }
+    /// The fraction of the training time. Only a student of one call needs long to learn detail.
+    package var imitationShare: @Sendable (RunConfiguration) -> Double = {
+        $0.imitate.distance == .detail && $0.distil.studentSigmas.count == 1 ? 0.5 : 0.1
+    }
 
     package func workload(isRow: Bool) -> Workload { ownWorkload ?? (isRow ? .rows : .grids) }
 
@@ -42,20 +43,11 @@ package struct Regime: Sendable {
         return regime
     }
 
-    /// The `distil.learningRateFactor` of a run whose rates were chosen for `planned` updates of the student, and that now gets `updates`.
-    package func learningRateFactor(planned: Int, updates: Int) -> Double {
-        (lengthFactor(updates) / lengthFactor(planned)).readable()
-    }
 }
 
 extension Regime {
-    /// The column of a run with this kind of data. It `hasWaves` if they are found, but not yet among its keys.
-    package init(of kind: any DataKind, hasWaves: Bool = false) {
-        let network = kind.configuration.network
-        if network.isForeign {
-            self = hasWaves || !network.startWaves.isEmpty ? .largeTeacher : .foreignTeacher
-        } else {
-            self = (kind as? any KindWithRules)?.regime ?? .general
-        }
+    /// The column of a run with this kind of data.
+    package init(of kind: any DataKind) {
+        self = kind.configuration.network.isForeign ? .foreignTeacher : (kind as? any KindWithRules)?.regime ?? .general
     }
 }

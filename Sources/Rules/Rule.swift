@@ -34,9 +34,7 @@ package struct Choices {
 
     /// `draft` has the user's keys, and the sizes of network and batches.
     package init(for draft: Draft, _ fingerprint: Fingerprint, _ kind: any DataKind) {
-        (start, self.fingerprint) = (draft, fingerprint)
-        regime = Regime(
-            of: kind, hasWaves: !fingerprint.waves.isEmpty && !draft.givenKeys.contains("network.startWaves"))
+        (start, self.fingerprint, regime) = (draft, fingerprint, Regime(of: kind))
     }
 
     /// The settings before any rule.

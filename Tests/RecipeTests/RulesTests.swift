@@ -4,6 +4,7 @@ import DMDModels
 import DMDRules
 import DMDRuns
 import DMDTraining
+import Foundation
 import Testing
 
 struct RulesTests {
@@ -48,11 +49,12 @@ struct RulesTests {
 
     @Test("A student of several calls is not direct, and has half the rate", arguments: [(1, 4e-4), (2, 2e-4)])
     func calls(count: Int, rate: Double) {
-        var given = draft(.onnx)
+        var (given, found) = (draft(.onnx), fingerprint())
+        found.guess = .init(map, leaving: Spectrum(deviation: 0.05, leadingDeviation: 0.05))
         given.distil.studentSigmas = Array([3, 1].prefix(count))
         for choices in [
-            Choices(for: draft(.onnx), fingerprint(), calls: count),
-            Choices(for: given, fingerprint(), givenKeys: ["distil.studentSigmas"]),
+            Choices(for: draft(.onnx), found, calls: count),
+            Choices(for: given, found, givenKeys: ["distil.studentSigmas"]),
         ] {
             #expect(choices[\.network.directStudent] == (count == 1))
             #expect(choices[\.distil.studentLearningRate] == rate)
@@ -61,8 +63,8 @@ struct RulesTests {
     }
 
     @Test(
-        "Only a large teacher's student gets waves, and one of latents not even the range of their pictures",
-        arguments: [("", 1 << 25, 64), ("", 1 << 20, 0), ("taesd", 1 << 25, 0)])
+        "A larger teacher's student gets more waves, and one of latents not even the range of their pictures",
+        arguments: [("", 1 << 25, 64), ("", 5_000_000, 32), ("", 1_000_000, 0), ("taesd", 1 << 25, 0)])
     func start(autoencoder: String, weightCount: Int, waves: Int) {
         var run = draft(.onnx)
         run.data.autoencoder = autoencoder
@@ -80,8 +82,31 @@ struct RulesTests {
         let choices = Choices(
             for: draft(.onnx), found, calls: sigmas.count, givenKeys: areRefused ? ["network.startWaves"] : [])
         #expect(choices[\.distil.studentSigmas] == sigmas)
-        #expect(choices[\.network.directStudent] == areRefused)
+        #expect(!choices[\.network.directStudent])
         #expect(choices[\.distil.ganShare] == ganShare)
+    }
+
+    @Test("A tenth more weights move no choice by more than a tenth of its way from small teachers to large ones")
+    func smoothness() {
+        let run = draft(.onnx).withPresets
+        let values = (0...45).map { step in
+            let weightCount = Int(5e5 * pow(1.1, Double(step)))
+            var chosen = Draft(run, calls: 1)
+            Choices(for: run, Fingerprint(of: sample, run.kind, weightCount: weightCount)).apply(to: &chosen)
+            let distil = chosen.run.distil
+            return [
+                distil.observableShare, distil.ganShare, distil.levelShift,
+                Regime(of: run.kind).imitationShare(chosen.run),
+            ]
+        }
+        let (small, large) = ([3, 1, 1, 0.5], [0, 0.3, 0.6, 0.1])
+        #expect(values.first == small && values.last == large)
+        for (before, after) in zip(values, values.dropFirst()) {
+            for key in small.indices {
+                let share = (before[key] - after[key]) / (small[key] - large[key])
+                #expect((0...0.1).contains(share))
+            }
+        }
     }
 
     @Test(
@@ -115,31 +140,6 @@ struct RulesTests {
         let differing = RunConfiguration.schema.filter { !$0.isSame(runs[0], runs[1]) }.map(\.name)
         #expect(differing.filter { !$0.hasPrefix("precision.") } == ["network.type", "teacher.weights"])
         #expect(runs[1].network.startWaves.count == 64 && runs[1].network.studentRange == [-1, 1])
-    }
-
-    private func showers(updates: Int) -> Choices {
-        var run = draft(.rings)
-        run.distil.studentUpdates = updates
-        return Choices(for: run, fingerprint())
-    }
-
-    @Test("A long run of showers has lower rates", arguments: [(5700, 6e-4, 2e-3), (21_000, 3e-4, 1e-3)])
-    func longShowerRun(updates: Int, student: Double, critic: Double) {
-        #expect(showers(updates: updates)[\.distil.studentLearningRate] == student)
-        #expect(showers(updates: updates)[\.distil.criticLearningRate] == critic)
-    }
-
-    @Test(
-        "Showers that are trained longer get the rates of a run that was as long from its start",
-        arguments: [3000, 9000])
-    func extendedShowerRun(planned: Int) {
-        let factors = [draft(), draft(.rings)].map {
-            Regime(of: $0.kind).learningRateFactor(planned: planned, updates: 40_000)
-        }
-        let rates = [planned, 40_000].map { showers(updates: $0)[\.distil.criticLearningRate] }
-        // All three numbers have two digits.
-        let error = abs(factors[1] * rates[0] / rates[1] - 1)
-        #expect(factors[0] == 1 && error < 0.05)
     }
 
     @Test("The levels of a student of showers descend from 2.5", arguments: [0.5, 7, 40], [1, 2, 8])

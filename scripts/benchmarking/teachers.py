@@ -60,14 +60,23 @@ class Network(nn.Module):
         return self.last(self.level(0, self.first(x), self.time(torch.cat([angles.sin(), angles.cos()], 1))))
 
 
+class DenseNetwork(Network):
+    """The MLP, for series and maps of a few numbers."""
+
+    def forward(self, x: Tensor, time: Tensor, coarse: Tensor | None = None) -> Tensor:
+        return super().forward(x.flatten(1), time).reshape(x.shape)
+
+
 @dataclass(frozen=True)
 class Teacher:
     prediction: Literal["epsilon", "flow"]
     has_coarse_map: bool = False
+    is_dense: bool = False
 
     def prepare(self, data: DataSet, training: Path) -> Path:
         """Trains once. Returns the training examples as the network sees them, beside `unseen` and teacher.onnx."""
-        home = training.parent.with_name(f"{data.name}-{self.prediction}{'-coarse' * self.has_coarse_map}")
+        variant = self.prediction + "-coarse" * self.has_coarse_map + "-dense" * self.is_dense
+        home = training.parent.with_name(f"{data.name}-{variant}")
         if not home.exists():
             unfinished = home.with_suffix(".unfinished")
             shutil.rmtree(unfinished, ignore_errors=True)
@@ -84,6 +93,8 @@ class Teacher:
         return f"teacher.weights={training.with_name('teacher.onnx')}", f"network.prediction={self.prediction}"
 
     def inputs(self, x: Tensor) -> dict[str, Tensor]:
+        if self.is_dense:
+            return {"values": (x[..., :32] if x.ndim == 3 else x[..., :8, :8]).contiguous()}
         return {"values": x} | ({"coarse": avg_pool2d(x, COARSE_FACTOR)} if self.has_coarse_map else {})
 
     def loss(self, network: Network, x: Tensor, *conditions: Tensor) -> Tensor:
@@ -99,11 +110,12 @@ class Teacher:
         torch.manual_seed(0)
         torch.set_flush_denormal(True)
         x, *conditions = tensors
-        network = Network(x.ndim - 2, sum(tensor.shape[1] for tensor in tensors), x.shape[1])
+        count, channels = x[0].numel(), sum(tensor.shape[1] for tensor in tensors)
+        network = DenseNetwork(0, count, count) if self.is_dense else Network(x.ndim - 2, channels, x.shape[1])
         optimizer = torch.optim.Adam(network.parameters(), betas=(0.9, 0.99), fused=True)
         for step in range(STEPS):
             optimizer.param_groups[0]["lr"] = 3e-3 * min(step / 100, 1, 1.5 * (1 - step / STEPS))
-            batch = torch.randint(len(x), (256 if x.ndim == 2 else 16,))
+            batch = torch.randint(len(x), (256 if x.ndim == 2 or self.is_dense else 16,))
             optimizer.zero_grad()
             self.loss(network, *(tensor[batch] for tensor in tensors)).backward()
             nn.utils.clip_grad_norm_(network.parameters(), 1)

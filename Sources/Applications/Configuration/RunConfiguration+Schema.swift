@@ -295,7 +295,8 @@ extension RunConfiguration: ConfigurationFile {
             before: .squares),
         ConfigurationKey(
             "imitate.clipsSamples", \.imitate.clipsSamples, .any,
-            "clip the teacher's samples to network.studentRange, so that the student can reach them", before: false),
+            "clip the teacher's samples and pairs to network.studentRange, so that the student can reach them",
+            before: false),
         ConfigurationKey(
             "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",
@@ -392,8 +393,7 @@ extension RunConfiguration: ConfigurationFile {
             following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
         ConfigurationKey(
             "distil.learningRateFactor", \.distil.learningRateFactor, .positive,
-            "multiplies the learning rates of student and critic, and may change when a run continues; "
-                + "extending a run of showers with --minutes lowers it",
+            "multiplies the learning rates of student and critic, and may change when a run continues",
             binding: .never, before: 1),
         ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),

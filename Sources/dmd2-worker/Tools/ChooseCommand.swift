@@ -119,13 +119,7 @@ struct ChooseCommand: ParsableCommand {
         let updates =
             record.studentUpdates
             + Sizes.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
-        var longer = ["distil.studentUpdates=\(updates)"]
-        let hasOwnRates = !givenKeys.union(record.givenKeys ?? []).isDisjoint(with: [
-            "distil.studentLearningRate", "distil.criticLearningRate", "distil.learningRateFactor",
-        ])
-        let changesLength = updates != recorded.distil.studentUpdates && !givenKeys.contains("distil.studentUpdates")
-        let factor = Regime(of: recorded.kind).learningRateFactor(planned: record.studentUpdates, updates: updates)
-        if changesLength, !hasOwnRates, factor < 1 { longer.append("distil.learningRateFactor=\(factor)") }
+        let longer = ["distil.studentUpdates=\(updates)"]
         return ChosenRun(
             configuration: layout.path, overrides: overrides + longer, notes: kept, expected: record.expected)
     }
