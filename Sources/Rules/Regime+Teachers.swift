@@ -18,9 +18,11 @@ extension Regime {
         return Int((mostWaves * min(1, max(0, share))).rounded())
     }
 
-    /// A value between that for a small teacher, which has no waves, and that for a large one, which has all.
+    /// 0 for a small teacher, which has no waves, and 1 for a large one, which has all.
+    private static func share(of waves: [Wave]) -> Double { min(1, Double(waves.count) / mostWaves) }
+
     private static func between(small: Double, large: Double, _ waves: [Wave]) -> Double {
-        (small + (large - small) * min(1, Double(waves.count) / mostWaves)).readable()
+        (small + (large - small) * share(of: waves)).readable()
     }
 
     /// Moves a key from its preset towards `large`.
@@ -69,7 +71,8 @@ extension Regime {
             let deviations = $0.waves.map(\.deviation).sorted(by: >)
             guard !deviations.isEmpty else { return $0.studentSigmas(from: $0.hidingSigma) }
             let level = deviations[Int(visibleShare * Double(deviations.count)) / $0.calls]
-            return $0.studentSigmas(from: min(max(level, 2 * $0.deviation), $0.hidingSigma.readable()))
+            let lowest = min(max(level, 2 * $0.deviation), $0.hidingSigma)
+            return $0.studentSigmas(from: lowest * pow($0.hidingSigma / lowest, 1 - share(of: $0.waves)))
         },
 
         Rule(\.evaluate.teacherHeunSteps, 20, "a few more for data that are not whitened"),

@@ -42,7 +42,6 @@ package struct Regime: Sendable {
         change(&regime)
         return regime
     }
-
 }
 
 extension Regime {

@@ -30,7 +30,7 @@ package struct Rule: Sendable {
 package struct Choices {
     package let fingerprint: Fingerprint
     private let start: Draft
-    let regime: Regime
+    private let regime: Regime
 
     /// `draft` has the user's keys, and the sizes of network and batches.
     package init(for draft: Draft, _ fingerprint: Fingerprint, _ kind: any DataKind) {

@@ -86,7 +86,15 @@ struct RulesTests {
         #expect(choices[\.distil.ganShare] == ganShare)
     }
 
-    @Test("A tenth more weights move no choice by more than a tenth of its way from small teachers to large ones")
+    @Test("A single wave hardly lowers the first noise level, even if it is only the data's mean")
+    func singleWave() {
+        var found = fingerprint(leading: 10)
+        #expect(Choices(for: draft(.onnx, .v), found)[\.distil.studentSigmas] == [20])
+        found.waves = [Wave(frequencies: [0, 0, 0], mean: 100, deviation: 0.1)]
+        #expect(Choices(for: draft(.onnx, .v), found)[\.distil.studentSigmas] == [19])
+    }
+
+    @Test("A tenth more weights change the losses and the imitation only a little")
     func smoothness() {
         let run = draft(.onnx).withPresets
         let values = (0...45).map { step in
