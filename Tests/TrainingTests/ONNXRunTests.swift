@@ -84,29 +84,19 @@ struct ONNXRunTests {
         #expect(export.tensors.allSatisfy { written[String($0.name.trimmingPrefix("model."))]?.shape == $0.shape })
     }
 
-    @Test("What the teacher draws beyond the student's range does not move the student", arguments: [true, false])
-    func imitationBeyondRange(clips: Bool) throws {
-        try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
-        let runs = [TemporaryRun(), TemporaryRun()]
-        let hashes = try zip(runs, [2, 3]).map { run, steps in
-            let settings = try configuration(
-                run, "network.studentRange=[100, 101]", "imitate.clipsSamples=\(clips)", "imitate.distance=squares",
-                "network.prediction=denoiser", "imitate.steps=3", "imitate.teacherSteps=\(steps)")
-            return try runAllStages(settings, upTo: .imitate)
-        }
-        #expect((hashes[0] == hashes[1]) == clips)
-    }
-
-    @Test("The regression's targets lie in the student's range", arguments: [true, false])
-    func pairsBeyondRange(clips: Bool) throws {
+    @Test(
+        "What the teacher draws beyond the student's range does not move the student",
+        arguments: [true, false], [RunStage.imitate, .distil])
+    func targetsBeyondRange(clips: Bool, stage: RunStage) throws {
         try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
         let runs = [TemporaryRun(), TemporaryRun()]
         let hashes = try zip(runs, [2, 3]).map { run, steps in
             let settings = try configuration(
                 run, "network.studentRange=[100, 101]", "imitate.clipsSamples=\(clips)", "network.prediction=denoiser",
-                "distil.regressionWeight=1", "distil.regressionDistance=mse", "distil.pairs=8",
-                "distil.pairHeunSteps=\(steps)")
-            return try runAllStages(settings, upTo: .distil)
+                "imitate.distance=squares", "imitate.teacherSteps=\(steps)",
+                "distil.regressionDistance=mse", "distil.pairs=8", "distil.pairHeunSteps=\(steps)",
+                stage == .imitate ? "imitate.steps=3" : "distil.regressionWeight=1")
+            return try runAllStages(settings, upTo: stage)
         }
         #expect((hashes[0] == hashes[1]) == clips)
     }
