@@ -367,6 +367,16 @@ package enum Elementwise {
             { value, _ in value.maximum(0) })
     }
 
+    /// `result = gradient` where `y`, the result of a ReLU, is above 0. Elsewhere it is 0.
+    package static func reluBackward(
+        _ y: UnsafePointer<Float>, gradient: UnsafePointer<Float>, into result: UnsafeMutablePointer<Float>, count: Int
+    ) {
+        map(
+            .reluBackward, y, gradient, result, count,
+            { y, gradient in Lanes.zero.ifBelow(y, gradient, otherwise: .zero) },
+            { y, gradient in y.constant(0).ifBelow(y, gradient, otherwise: y.constant(0)) })
+    }
+
     /// `result[n] = factors[n] * x[n]` for `samples` runs of `count` elements each; `result` may be `x`.
     package static func scaleSamples(
         _ x: UnsafePointer<Float>, factors: UnsafePointer<Float>, into result: UnsafeMutablePointer<Float>,

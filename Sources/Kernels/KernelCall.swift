@@ -17,7 +17,8 @@ package enum Kernel: String, Sendable, CaseIterable {
     // These only read and write memory, like `add`.
     case fill, repeatRow, convert, scale, scaleSamples, blendSamples, multiply, addToPixels, sumOverPixels
     case scalePixels, sumOfPixelProducts
-    case relu, logistic, logisticBackward, silu, siluBackward, gelu, geluBackward, gatedGELU, gatedGELUBackward
+    case relu, reluBackward, maxPooling, maxPoolingBackward
+    case logistic, logisticBackward, silu, siluBackward, gelu, geluBackward, gatedGELU, gatedGELUBackward
     case layerNormalization, layerNormalizationBackward
     case upsample, downsample, binomialUpsample, binomialDownsample
     case concatenate, slice, reorder, wrapColumns, foldColumns, gather

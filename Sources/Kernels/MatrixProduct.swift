@@ -202,6 +202,21 @@ package func symmetricEigen(_ matrix: [Double], order: Int) -> (values: [Double]
     return (values, vectors)
 }
 
+/// The inverse of a symmetric matrix `[order, order]`, whose lower triangle is read. Nil unless it is positive definite.
+///
+/// It sets the threads of OpenBLAS to one, because their number would change the last bits.
+package func symmetricInverse(_ matrix: [Double], order: Int) -> [Double]? {
+    precondition(order > 0 && matrix.count == order * order, "symmetricInverse: no matrix of order \(order)")
+    var matrix = matrix
+    openblas_set_num_threads(1)
+    var (size, stride, status) = (Int32(order), Int32(order), Int32(0))
+    dpotrf_("U", &size, &matrix, &stride, &status, 1)
+    if status == 0 { dpotri_("U", &size, &matrix, &stride, &status, 1) }
+    guard status == 0 else { return nil }
+    for row in 0..<order { for column in 0..<row { matrix[column * order + row] = matrix[row * order + column] } }
+    return matrix
+}
+
 /// One call of `dsyev`; with size -1 it only writes the best workspace size to the first element of `workspace`.
 private func callDsyev(
     _ order: Int, _ matrix: UnsafeMutablePointer<Double>, _ values: UnsafeMutablePointer<Double>,

@@ -144,3 +144,14 @@ package func meanOfPixels(_ x: Variable) -> Variable {
         x.slot?.add(dx)
     }
 }
+
+/// ``MaxPooling`` of float32 images `[N, H, W, C]`. It halves their sides, rounding up.
+package func maxPooled(_ x: Variable) -> Variable {
+    let kernel = MaxPooling(samples: x.shape[0], height: x.shape[1], width: x.shape[2], channels: x.shape[3])
+    let y = Tensor(uninitialized: Shape(kernel.resultSizes))
+    kernel.forward(x.value.pointer, into: y.pointer)
+    return result(of: [x], y) { gradient in
+        guard let slot = x.slot else { return }
+        kernel.backward(x.value.pointer, y.pointer, gradient: gradient.pointer, addingTo: slot.accumulator)
+    }
+}

@@ -51,12 +51,22 @@ package func silu(_ x: Variable) -> Variable {
 }
 
 /// max(x, 0), element by element. Overwrites `x` if nothing else uses its storage.
-///
-/// It has no gradient, because only frozen networks need it. So it takes a tensor, and nothing that a tape tracks.
 package func relu(_ x: consuming Tensor) -> Tensor {
     x.makeUnique()
     Elementwise.relu(x.pointer, into: x.pointer, count: x.count)
     return x
+}
+
+/// The same with a gradient.
+package func relu(_ x: consuming Variable) -> Variable {
+    let (slot, value) = (x.slot, x.value)
+    _ = consume x
+    let y = relu(consume value)
+    return result(ofSlots: [slot], y) { gradient in
+        let dx = Tensor(uninitialized: y.shape)
+        Elementwise.reluBackward(y.pointer, gradient: gradient.pointer, into: dx.pointer, count: y.count)
+        slot?.add(dx)
+    }
 }
 
 /// Adds waves to coordinates: x, then for each frequency ω cos(ωx) and sin(ωx). Shapes: x `[N, K]`, result `[N, K (1 +

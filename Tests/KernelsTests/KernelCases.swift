@@ -65,6 +65,7 @@ private func floatCases() -> [KernelCase] {
     var new = RandomArrays()
     let (x, y, factors) = (new(300).floats, new(300).floats, new(10).floats)
     let waves = CoordinateWaves(rows: 5, count: 3, frequencies: [0.5, 2, 7])
+    let pooling = MaxPooling(samples: 1, height: 3, width: 4, channels: 18)
     let sums = RowSums([[2], [], [0, 3, 3]], tableRows: 5, channels: 3)
     let products = [(false, false, 0), (true, false, 0.5), (false, true, 1)] as [(Bool, Bool, Float)]
     return [
@@ -74,6 +75,9 @@ private func floatCases() -> [KernelCase] {
         writing(300) { Elementwise.scale(x, by: -2, into: $0.floats, count: 300) },
         writing(300) { Elementwise.multiply(x, y, into: $0.floats, count: 300) },
         writing(300) { Elementwise.relu(x, into: $0.floats, count: 300) },
+        writing(300) { Elementwise.reluBackward(x, gradient: y, into: $0.floats, count: 300) },
+        writing(72) { pooling.forward(x, into: $0.floats) },
+        writing(216) { pooling.backward(x, y, gradient: y + 100, addingTo: $0.floats) },
         writing(300) { Elementwise.logistic(x, into: $0.floats, count: 300) },
         writing(300) { Elementwise.logisticBackward(x, gradient: y, into: $0.floats, count: 300) },
         writing(300) { Elementwise.silu(x, into: $0.floats, count: 300) },

@@ -1,11 +1,12 @@
 package import DMDFiles
+import DMDKernels
 import DMDModels
 package import DMDTensors
 
 /// The first three stages of a ResNet-18 (He et al. 2016) that has learnt ImageNet. They come with the programs, and are not trained
 /// here. `scripts/compare/record-resnet` has folded each batch normalisation into its convolution.
 package struct ResNet18 {
-    private static let widths = [64, 128, 256]
+    static let widths = [64, 128, 256]
 
     /// The numbers that describe a picture.
     package static let featureCount = 2 * (widths[0] + widths.reduce(0, +))
@@ -16,7 +17,7 @@ package struct ResNet18 {
     private let stages: [[Block]]
     private let weights: NetworkWeights
 
-    /// Throws: if the programs were installed without the weights.
+    /// Throws: if the programs were installed without the weights. A dry run does not read them.
     package init() throws(CheckpointError) {
         var layout = ParameterLayout()
         func layer(_ name: String, _ inputs: Int, _ outputs: Int, kernel: Int = 3, stride: Int = 1) -> ConvolutionLayer
@@ -33,7 +34,9 @@ package struct ResNet18 {
                 )
             }
         }
-        weights = try NetworkWeights(layout, [SafetensorsFile(path: ShippedWeights.resnet18.path)])
+        weights =
+            KernelCall.areTraced
+            ? NetworkWeights(layout) : try NetworkWeights(layout, [SafetensorsFile(path: ShippedWeights.resnet18.path)])
         weights.device = nil
     }
 
@@ -42,35 +45,22 @@ package struct ResNet18 {
     ///
     /// Shapes: pictures `[N, H, W, 3]` of about unit variance, result `[N, featureCount]`.
     package func features(of pictures: Tensor) -> [Float] {
-        let weights = BoundWeights.frozen(weights)
-        var x = Variable(Self.rectifiedMaxima(stem(Variable(pictures), weights).value))
-        var outputs = [x.value]
-        for stage in stages {
-            for block in stage {
-                let hidden = Variable(relu(block.first(x, weights).value))
-                x = Variable(relu(block.second(hidden, weights, adding: block.shortcut?(x, weights) ?? x).value))
-            }
-            outputs.append(x.value)
-        }
+        let outputs = maps(of: Variable(pictures)).map(\.value)
         return (0..<pictures.shape[0]).flatMap { n in outputs.flatMap { Self.moments(of: $0.samples(n..<n + 1)) } }
     }
 
-    /// ReLU, and the maximum of 3 x 3 places around every second one.
-    private static func rectifiedMaxima(_ x: Tensor) -> Tensor {
-        let (height, width, channels) = (x.shape[1], x.shape[2], x.shape[3])
-        let y = Tensor(repeating: 0, Shape(x.shape[0], (height + 1) / 2, (width + 1) / 2, channels))
-        let (rows, columns, input, output) = (y.shape[1], y.shape[2], x.pointer, y.pointer)
-        for place in 0..<y.count / channels {
-            let (picture, row, column) = (place / (rows * columns), place / columns % rows, place % columns)
-            let target = output + place * channels
-            for from in max(0, 2 * row - 1)..<min(height, 2 * row + 2) {
-                for across in max(0, 2 * column - 1)..<min(width, 2 * column + 2) {
-                    let source = input + ((picture * height + from) * width + across) * channels
-                    for channel in 0..<channels { target[channel] = max(target[channel], source[channel]) }
-                }
+    /// The results of the stem and of each stage. The first two have a quarter of the pictures' sides, and each later one half as much.
+    func maps(of pictures: Variable) -> [Variable] {
+        let weights = BoundWeights.frozen(weights)
+        var x = maxPooled(stem(pictures, weights))
+        var outputs = [x]
+        for stage in stages {
+            for block in stage {
+                x = relu(block.second(relu(block.first(x, weights)), weights, adding: block.shortcut?(x, weights) ?? x))
             }
+            outputs.append(x)
         }
-        return withExtendedLifetime(x) { y }
+        return outputs
     }
 
     private static func moments(of picture: Tensor) -> [Float] {
