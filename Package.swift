@@ -239,7 +239,8 @@ let package = Package(
             "Training",
             [
                 "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms", "DMDApplications", "DMDArrays",
-                "DMDShowers", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels", "DMDDatasets",
+                "DMDShowers", "DMDModels", "DMDONNX", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
+                "DMDDatasets",
                 "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
                 "DMDTrainingTestSupport", logging,
             ]),

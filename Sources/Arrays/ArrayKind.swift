@@ -2,7 +2,7 @@ import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
-import DMDModels
+package import DMDModels
 package import DMDRules
 package import DMDRuns
 import DMDTensors
@@ -174,6 +174,14 @@ extension ArrayKind {
 
     package func observables(_ transform: ArrayTransform?, sample: [[Float]]) -> any ExampleObservables {
         ShapeObservables(configuration.network, decoding: transform?.decoding(sigmaData: sigmaData), sample: sample)
+    }
+
+    package func decodingToUnits(of examples: any ExampleSource) throws -> ShapeObservables.Decoding? {
+        guard let transform = (examples as? PreparedArrays)?.transform else { return nil }
+        if let decoding = transform.decodingToUnits(sigmaData: sigmaData) { return decoding }
+        throw DataMismatch(
+            found: "a transform without a gradient", wanted: "one for distil.features",
+            cure: "begin a new run with data.transform auto")
     }
 
     package var givenNumberCount: Int {

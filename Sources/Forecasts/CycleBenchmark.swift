@@ -97,6 +97,11 @@ package struct CycleBenchmark {
             }
         }
         let peakBefore = MachinePeak.measure()
+        if settings.featureShare > 0 {
+            // Only the first steps of a run compute real features.
+            for _ in 0..<2 { try runCycle() }
+            step = max(step, settings.realFeatureSteps)
+        }
         for _ in 0..<warmup { try runCycle() }
         var seconds: [Double] = []
         func runCycles() throws {
@@ -143,7 +148,9 @@ package struct CycleBenchmark {
             // A distance between features also calls the classifier, which is small.
             regression = .init(pairs: pairs, distance: meanSquaredDistance)
         }
-        return try factory.distillation(of: trained, images.source, regression: regression)
+        let stage = try factory.distillation(of: trained, images.source, regression: regression)
+        stage.hasRealImages = false
+        return stage
     }
 
     /// The weights of the teacher's network: those of its folder, or random ones. A dry run reads no files.

@@ -44,15 +44,19 @@ extension Pace {
             ranksPerNode: ranksPerNode, linkBytesPerSecond: 1.25e9, latencySeconds: 2e-5,
             memoryBytesPerSecond: min(Interconnect.serverMemoryBytesPerSecond, 1e10 * Double(ThisMachine.coreCount)))
         let slowdown = run.launch.findsHosts() ? 1 : max(1, Double(ranks) / Double(ranksPerNode))
-        func seconds(of stage: some TrainingStage, _ kind: StepKind, longer: Double = 1) throws -> Double {
+        func seconds(
+            of stage: some TrainingStage, _ kind: StepKind, steps: some Sequence<Int> = [0], longer: Double = 1
+        ) throws -> Double {
             let own = (stage.microbatches + ranks - 1) / ranks
             let updated = stage.updates(of: kind)
             let gradients = stage.networks.map { Tensor(repeating: 0, Shape($0.optimizer.weights.layout.elementCount)) }
+            var (step, later) = (0, steps.makeIterator())
             let computing = try stopwatch.meanSeconds(longer: longer) {
+                step = later.next() ?? step
                 for index in updated {
                     for microbatch in 0..<own {
                         _ = try stage.accumulate(
-                            network: index, step: 0, kind: kind, microbatch: microbatch, gradient: gradients[index])
+                            network: index, step: step, kind: kind, microbatch: microbatch, gradient: gradients[index])
                     }
                     _ = stage.networks[index].optimizer.update(
                         gradient: ParameterValues(gradients[index]), sumOfSquares: 1, scale: 1, learningRate: 1e-4,
@@ -94,9 +98,13 @@ extension Pace {
             imitate = try seconds(of: StageFactory(reusing, of: ranks).imitation(of: trained, images.source), .single)
         }
         let distillation = try benchmark.makeStage(trained, factory)
-        distil = try seconds(of: distillation, .criticAndStudent, longer: 6)
+        let late = run.distil.realFeatureSteps
+        let early = late > 0 ? try seconds(of: distillation, .criticAndStudent, steps: 0..<late, longer: 2) : 0
+        distil = try seconds(of: distillation, .criticAndStudent, steps: late..., longer: 6)
+        realFeatures = max(0, early - distil)
         // The few steps of a warm-up are not worth a timing. They update one network of two.
-        criticStep = run.distil.ratio.typical > 1 ? try seconds(of: distillation, .criticOnly) : distil / 2
+        criticStep =
+            run.distil.ratio.typical > 1 ? try seconds(of: distillation, .criticOnly, steps: late...) : distil / 2
         distil += Double(run.distil.ratio.typical - 1) * criticStep
     }
 }

@@ -18,6 +18,8 @@ package struct Pace: Sendable {
     package var teacher = 0.0, classifier = 0.0, imitate = 0.0, distil = 0.0
     /// A step in which only the critic learns.
     var criticStep = 0.0
+    /// What a step takes more while it computes the features of real examples.
+    var realFeatures = 0.0
     /// For one example: a call of the teacher, one of the student, and its description by the classifier.
     package var call = 0.0, studentCall = 0.0, judgement = 0.0
     /// Before the first stage and after the last.
@@ -49,7 +51,7 @@ package struct Pace: Sendable {
         case .distil:
             seconds(of: stage, steps: run.distil.studentUpdates, run) + Double(run.distil.criticWarmupUpdates)
                 * criticStep
-                + watchingSeconds(run)
+                + Double(run.distil.realFeatureSteps) * realFeatures + watchingSeconds(run)
         case .evaluate: evaluationSeconds(examples: data.evaluated, run)
         }
     }

@@ -84,7 +84,7 @@ struct RunPasses {
         let condition = try images.batch(first: 0, count: settings.batch).condition
         let teacher = FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained)
         let sigma = [Float](repeating: 1, count: settings.batch)
-        var updates = Self.updates(of: distillation, .distil)
+        var updates = Self.updates(of: distillation, .distil, step: configuration.distil.realFeatureSteps)
         var calls = [
             Work(
                 pass: .studentCall, stage: .distil, images: configuration.distil.batch, precision: student.precision
@@ -121,7 +121,7 @@ struct RunPasses {
     }
 
     /// The gradients of a stage's networks, in the order of a step that updates all of them.
-    private static func updates(of stage: some TrainingStage, _ name: RunStage) -> [Work] {
+    private static func updates(of stage: some TrainingStage, _ name: RunStage, step: Int = 0) -> [Work] {
         stage.networks.enumerated().map { index, network in
             let weights = network.optimizer.weights
             let gradient = Tensor(repeating: 0, Shape(weights.layout.elementCount))
@@ -130,7 +130,7 @@ struct RunPasses {
                 trained: weights
             ) {
                 _ = try stage.accumulate(
-                    network: index, step: 0, kind: .criticAndStudent, microbatch: 0, gradient: gradient)
+                    network: index, step: step, kind: .criticAndStudent, microbatch: 0, gradient: gradient)
             }
         }
     }

@@ -19,6 +19,7 @@ package enum RandomPurpose: UInt32, Sendable, CaseIterable {
     case checkNoise
     case latentNoise
     case observableIndex, observableNoise
+    case featureView
 }
 
 /// Random numbers as a function of the run's seed, a purpose, a step, a global sample index and a draw. They do not

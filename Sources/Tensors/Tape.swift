@@ -146,7 +146,7 @@ package final class Tape {
 }
 
 /// Records `value` if any input is tracked; else it is a constant.
-func result(
+package func result(
     of inputs: [Variable], _ value: Tensor, _ backward: @escaping (Tensor) -> Void
 ) -> Variable {
     result(ofSlots: inputs.map(\.slot), value, backward)

@@ -2,7 +2,7 @@ package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
-import DMDModels
+package import DMDModels
 package import DMDRuns
 package import DMDTensors
 package import DMDTransforms
@@ -70,6 +70,9 @@ package protocol DataKind: Sendable {
     /// default they follow from the shape.
     func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables
 
+    /// The way from the networks' numbers of these examples to the units of the data. By default nil: they are the same.
+    func decodingToUnits(of examples: any ExampleSource) throws -> ShapeObservables.Decoding?
+
     /// Up to `count` of the `examples` that ``open()`` returned, spread over all, in the networks' numbers. It writes nothing.
     func sample(of examples: any ExampleSource, count: Int) throws -> DataSample
 
@@ -125,6 +128,7 @@ extension DataKind {
     }
     package var valuesAreBounded: Bool { false }
     package func transform() -> ArrayTransform? { nil }
+    package func decodingToUnits(of examples: any ExampleSource) -> ShapeObservables.Decoding? { nil }
     package func sample(of examples: any ExampleSource, count: Int) -> DataSample {
         // Broken pictures are left out later too.
         let pixels = (0..<examples.count).spread(atMost: count).compactMap { try? examples.examples([$0]).pixels }

@@ -11,6 +11,11 @@ extension RunConfiguration {
     /// Reads the shape of the networks from the files that the configuration names: those of the data, and those of the
     /// teacher. The folder of a published model describes all networks, and has their autoencoder.
     package mutating func readNamedFiles(continuesRun: Bool) throws(ConfigurationError) {
+        try readNetwork(continuesRun: continuesRun)
+        try checkFeatures(continuesRun: continuesRun)
+    }
+
+    private mutating func readNetwork(continuesRun: Bool) throws(ConfigurationError) {
         let graph = try openGraph(continuesRun: continuesRun)
         if !(kind is any ArrayKind), let problem = data.problemOfArrays {
             throw .unusableFile(key: "data.source", reason: problem, status: .badConfiguration)

@@ -1,4 +1,5 @@
 import DMDArrays
+import DMDDiffusion
 import DMDFiles
 import DMDModels
 import DMDONNX
@@ -51,9 +52,10 @@ extension RunConfiguration {
             let (value, target) = (self[keyPath: file], layout.copy(copy))
             let path = file == \.data.autoencoder ? (try? autoencoderPath(value)) ?? value : value
             guard Self.namesFile(value), !DurableFolder.isFolder(path), !path.isSame(as: target),
-                let content = FileManager.default.contents(atPath: path)
+                let content = file == \.distil.features
+                    ? try? FeatureGraph(path: path).file : FileManager.default.contents(atPath: path).map([UInt8].init)
             else { continue }
-            try AtomicFile.write([UInt8](content), to: target)
+            try AtomicFile.write(content, to: target)
         }
     }
 

@@ -76,8 +76,12 @@ extension RunConfiguration {
             },
             ConfigurationRelation("distil.matchingWeight", ["distil.ganWeight"]) {
                 $0.distil.matchingWeight == 0 && !$0.distil.usesGAN && !$0.distil.usesObservables
+                    && $0.distil.featureShare == 0
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
+            ConfigurationRelation(
+                "distil.featureShare", ["distil.features", "data.source", "data.autoencoder", "data.transform"]
+            ) { $0.problemOfFeatures },
             ConfigurationRelation("distil.criticGanWeight", ["distil.ganWeight"]) {
                 ($0.distil.usesGAN || $0.distil.observableShare > 0) && $0.distil.criticGanWeight == 0
                     ? "0 leaves the discriminator untrained; make it positive, or set distil.ganWeight 0 too" : nil

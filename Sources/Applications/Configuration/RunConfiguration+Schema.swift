@@ -435,6 +435,17 @@ extension RunConfiguration: ConfigurationFile {
                 + "observables of samples and data; measured like distil.ganShare; 0 = none",
             before: 0),
         ConfigurationKey(
+            "distil.featureShare", \.distil.featureShare, .notNegative,
+            "strength of a loss that compares samples and data in the features of a frozen network; "
+                + "measured like distil.ganShare; 0 = none; 3 by default if distil.features is set", before: 0),
+        ConfigurationKey(
+            "distil.features", \.distil.features, .any,
+            "ONNX file of that frozen network, or of your own observables; empty = a ResNet-18, for pictures and maps",
+            files: [], before: ""),
+        ConfigurationKey(
+            "distil.featureExamples", \.distil.featureExamples, .atLeast(1),
+            "real examples whose features that loss computes, once", before: 4000),
+        ConfigurationKey(
             "distil.criticGanWeight", \.distil.criticGanWeight, .notNegative, "weight of the GAN loss for the critic"),
         ConfigurationKey(
             "distil.ganMaxIndex", \.distil.ganMaxIndex, .within(1...1000),
@@ -528,6 +539,7 @@ extension RunConfiguration {
         [
             ("data.calorimeter", \.data.calorimeter, "calorimeter.xml"),
             ("data.autoencoder", \.data.autoencoder, "autoencoder.safetensors"),
+            ("distil.features", \.distil.features, featuresCopy),
         ]
     }
 

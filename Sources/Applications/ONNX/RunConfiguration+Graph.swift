@@ -28,9 +28,14 @@ extension RunConfiguration {
 
     func graph(at path: String) throws(ConfigurationError) -> ONNXNetwork {
         do { return try ONNXNetwork(path: path, frozen: network.frozen, isEarlier: run.defaults <= 5) } catch {
-            let status: ExitStatus = if case .missing = error { .inputMissing } else { .badData }
-            throw .unusableFile(
-                key: "teacher.weights", reason: (status == .badData ? "\(path): " : "") + "\(error)", status: status)
+            throw ConfigurationError(error, key: "teacher.weights", path: path)
         }
+    }
+}
+
+extension ConfigurationError {
+    init(_ error: ONNXError, key: String, path: String) {
+        let status: ExitStatus = if case .missing = error { .inputMissing } else { .badData }
+        self = .unusableFile(key: key, reason: (status == .badData ? "\(path): " : "") + "\(error)", status: status)
     }
 }

@@ -150,6 +150,13 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var observableShare = 0.0
     /// That of the energy distance between the observables of the student's images and of real ones. 0: no such loss.
     package var coverageShare = 0.0
+    /// That of ``FeatureMatching``. 0: no such loss.
+    package var featureShare = 0.0
+
+    /// The ONNX file of the network whose features are matched. Empty: the ResNet that comes with the programs.
+    package var features = ""
+    /// The real examples whose features are computed, in the first steps of the stage.
+    package var featureExamples = 4000
 
     /// Weight of the GAN loss in the critic's loss: L_fake + criticGanWeight · L_D.
     package var criticGanWeight = 0.01
@@ -242,7 +249,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var usesObservables: Bool { observableShare > 0 || coverageShare > 0 }
 
     /// True if a loss reads real images.
-    package var usesRealImages: Bool { usesGAN || usesObservables || keepsBest }
+    package var usesRealImages: Bool { usesGAN || usesObservables || keepsBest || featureShare > 0 }
 
     /// The settings that depend on the number of the student's calls, as measured on digits and MNIST.
     ///

@@ -111,9 +111,9 @@ package struct DistillationDraws {
         }
         let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
-        // there. Observables are compared as whole sets, which must have the classes equally often.
+        // there. Observables and features are compared as whole sets, which must have the classes equally often.
         var condition =
-            realCondition.hasDetails || configuration.usesObservables
+            realCondition.hasDetails || configuration.usesObservables || configuration.featureShare > 0
             ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
         if configuration.studentInput == .noisedData && call > 0 {
             student = .noisedImages(call: call, noise: noise(.studentNoise))

@@ -108,11 +108,12 @@ package struct DistillationStep: Sendable {
 
     /// Adds the gradient of v L_DM + w L_GAN by the student's weights to `gradient`, and those of the losses on observables.
     /// Losses without draws are left out. `isLast` promises that nothing is added to the gradient afterwards.
+    /// `featureSlope` returns the gradient of ``FeatureMatching`` at the images.
     ///
     /// Traps: if all losses lack draws, as on a critic-only step.
     package func studentGradient(
         _ draws: DistillationDraws, _ networks: Networks, shares: GradientShares = GradientShares(), gradient: Tensor,
-        isLast: Bool = false
+        isLast: Bool = false, featureSlope: (_ images: Tensor) -> Tensor? = { _ in nil }
     ) -> StudentResult {
         let input = studentInput(draws, networks.student)
         let tape = Tape()
@@ -132,6 +133,7 @@ package struct DistillationStep: Sendable {
         let observed = observe(images.value, draws, networks)
         var slopes = observed.slopes
         (slopes[.matching], slopes[.gan]) = (matching?.slope, adversarial?.gradient)
+        slopes[.features] = featureSlope(images.value).map(withoutOutliers)
 
         let norms = slopes.mapValues(gradientNorm)
         let weighted = StudentLoss.allCases.compactMap { loss in

@@ -8,10 +8,14 @@ package protocol ExampleObservables: Sendable {
 
     /// True if they stand for the condition too. By default they do not.
     var describeCondition: Bool { get }
+
+    /// The example as people get it, but in units of about its deviation. By default it is the example itself.
+    func decoded(_ example: [Float]) -> Observation
 }
 
 extension ExampleObservables {
     package var describeCondition: Bool { false }
+    package func decoded(_ example: [Float]) -> Observation { Observation(example) { $0 } }
 }
 
 /// Numbers that follow from an example, and the way back for a gradient.
@@ -22,6 +26,14 @@ package struct Observation {
 
     package init(_ values: [Float], gradient: @escaping ([Float]) -> [Float]) {
         (self.values, self.gradient) = (values, gradient)
+    }
+
+    /// Observes each sample of `x`, as an operation on its tape. The result is `[N, values]`.
+    package static func ofSamples(_ x: Variable, _ observe: (_ sample: [Float], _ index: Int) -> Self) -> Variable {
+        let all = (0..<x.shape[0]).map { observe(x.value.samples($0..<$0 + 1).elements, $0) }
+        return result(of: [x], Tensor(all.flatMap(\.values), Shape(all.count, all[0].values.count))) { slopes in
+            x.slot?.add(Tensor(all.enumerated().flatMap { $1.gradient(slopes.samples($0..<$0 + 1).elements) }, x.shape))
+        }
     }
 }
 

@@ -5,6 +5,8 @@ package enum StudentLoss: String, Sendable, CaseIterable {
     case matching, gan
     /// The discriminator on observables, and the energy distance between them.
     case observables, coverage
+    /// ``FeatureMatching``.
+    case features
 }
 
 /// Weighs losses by the size of their gradients instead of by fixed numbers, which depend on the data and change during a run.
@@ -34,6 +36,7 @@ package struct GradientShares: Sendable {
         let all: [StudentLoss: Double] = [
             .gan: configuration.ganWeight == .byShare ? configuration.ganShare : 0,
             .observables: configuration.observableShare, .coverage: configuration.coverageShare,
+            .features: configuration.featureShare,
         ]
         shares = all.filter { $0.value > 0 }.mapValues { Float($0) }
         if let parts = observables?.parts {

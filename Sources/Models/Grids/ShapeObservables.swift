@@ -40,9 +40,11 @@ package struct ShapeObservables: ExampleObservables {
         return Observation(own.values + summary(numbers)) { own.gradient(Array($0[..<own.values.count])) }
     }
 
+    package func decoded(_ example: [Float]) -> Observation { decoding?(example) ?? Observation(example) { $0 } }
+
     private func observe(alone example: [Float]) -> Observation {
         guard !functions.isEmpty else { return Observation(example) { $0 } }
-        let decoded = decoding?(example) ?? Observation(example) { $0 }
+        let decoded = decoded(example)
         var record = StructureFunctions.Record()
         let fields = channels.map { record.field($0.map { decoded.values[$0] }, sizes: sizes) }
         let units = zip(functions, fields).map { $0.measure($1, &record) }

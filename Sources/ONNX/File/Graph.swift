@@ -45,6 +45,8 @@ package struct Graph: Sendable {
     let operatorSet: Int
     var producer: String
     var inputs: [GraphPort], output: GraphPort
+    /// The outputs after the first, if they were asked for.
+    var furtherOutputs: [GraphPort] = []
     var nodes: [Node]
     /// In the order of their first use.
     var initializers: [StoredArray]
@@ -61,14 +63,14 @@ package struct Graph: Sendable {
         (self.inputs, self.nodes, self.initializers, self.output) = (inputs, nodes, initializers, output)
     }
 
-    init(path: String) throws {
+    init(path: String, readsAllOutputs: Bool = false) throws {
         let folder = URL(filePath: path).deletingLastPathComponent()
         // A link to a model, as in Hugging Face's cache, may have links to its data beside it.
         let homes = [
             folder.resolvingSymlinksInPath(), URL(filePath: path).resolvingSymlinksInPath().deletingLastPathComponent(),
         ]
         var files: [String: Data] = [:]
-        try self.init(Self.content(of: path)) { location in
+        try self.init(Self.content(of: path), readsAllOutputs: readsAllOutputs) { location in
             if let known = files[location] { return known }
             let place = folder.appending(path: location).resolvingSymlinksInPath()
             try require(
@@ -90,7 +92,7 @@ package struct Graph: Sendable {
         return data
     }
 
-    init(_ file: Data, external: (String) throws -> Data) throws {
+    init(_ file: Data, readsAllOutputs: Bool = false, external: (String) throws -> Data) throws {
         if file.starts(with: "PK".utf8) { throw ONNXError.badExport("it is a zip file, as torch.save writes it") }
         let model = try Message(file)
         let graph = try model.message(7)
@@ -104,8 +106,9 @@ package struct Graph: Sendable {
             [1, 5, 11].allSatisfy { graph.data($0).count <= Limit.nodes },
             "it is beyond the limit of \(NumberText.count(Limit.nodes)) nodes")
         (operatorSet, producer, output) = (set, model.text(2), try GraphPort(Message(result)))
+        if readsAllOutputs { furtherOutputs = try graph.messages(12).dropFirst().map(GraphPort.init) }
 
-        var (needed, used, constantCount) = (Set([output.name]), [Node](), 0)
+        var (needed, used, constantCount) = (Set(([output] + furtherOutputs).map(\.name)), [Node](), 0)
         for data in graph.data(1).reversed() {
             let node = try Message(data)
             guard node.texts(2).contains(where: needed.contains) else { continue }

@@ -55,10 +55,11 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var kernels: String { path + "/kernels.json" }
     /// The copy of a small file that the run names.
     package func copy(_ name: String) -> String { path + "/" + name }
-    /// All of these: the autoencoder, and what describes the data in XML.
+    /// All of these: the autoencoder, the frozen features, and what describes the data in XML.
     var copies: [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
-        return names.filter { $0 == "autoencoder.safetensors" || $0.hasSuffix(".xml") }.map(copy)
+        return names.filter { ["autoencoder.safetensors", "features.onnx"].contains($0) || $0.hasSuffix(".xml") }.map(
+            copy)
     }
     /// A copy of a teacher from an ONNX file.
     package var graph: String { path + "/network.onnx" }

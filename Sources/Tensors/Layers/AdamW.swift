@@ -18,6 +18,8 @@ package struct AdamWConfiguration: Sendable, Equatable {
     package var weightDecay: Float = 0.01
     /// A gradient with a larger norm is scaled down to this norm.
     package var maxGradientNorm: Float = 10
+    /// True for running statistics. An update then adds the batch's mean "gradient" to the weights, and no other constant counts.
+    package var addsGradient = false
 
     package init() {}
 }
@@ -27,7 +29,7 @@ package struct AdamWConfiguration: Sendable, Equatable {
 /// Ranks may share it. Then each holds and updates only what it owns, and must get the other weights from their owners.
 package final class NetworkOptimizer {
     package let weights: NetworkWeights
-    private let configuration: AdamWConfiguration
+    package let configuration: AdamWConfiguration
     package let ownership: Ownership
     /// This rank's parts, and the ranges that AdamW changes.
     private let parts, trainedRanges: [Range<Int>]
@@ -119,6 +121,16 @@ package final class NetworkOptimizer {
         let norm = Float(squares.squareRoot()) * abs(scale)
         let clip = min(1, configuration.maxGradientNorm / (norm + 1e-6))
         updateCount += 1
+        if configuration.addsGradient {
+            precondition(!isShared, "NetworkOptimizer: each rank holds all of its statistics")
+            let change = DMDTensors.scale(Variable(gradient.onHost), by: scale).value
+            weights.update { values in
+                withExtendedLifetime(change) {
+                    Elementwise.add(values.pointer, $0.pointer, into: values.pointer, count: values.count)
+                }
+            }
+            return norm
+        }
         let step = OptimizerStep.AdamW(
             learningRate: learningRate, beta1: configuration.beta1, beta2: configuration.beta2,
             epsilon: configuration.epsilon, weightDecay: configuration.weightDecay, gradientScale: scale * clip,

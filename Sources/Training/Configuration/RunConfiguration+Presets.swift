@@ -3,7 +3,8 @@ import DMDModels
 import DMDTensors
 
 extension RunConfiguration {
-    /// The values of `distil.recipe`, and the schedule of an ONNX teacher. None depends on the length of a stage, so a run can become longer.
+    /// The values of `distil.recipe`, the schedule of an ONNX teacher, and a share for own features.
+    /// None depends on the length of a stage, so a run can become longer.
     package var withPresets: Self {
         var preset = self
         switch distil.recipe {
@@ -12,6 +13,7 @@ extension RunConfiguration {
         case .short: preset.useShort()
         }
         if teacher.isONNX { preset.network.noiseSchedule = network.prediction.usualSchedule }
+        if !distil.features.isEmpty { preset.distil.featureShare = 3 }
         return preset
     }
 

@@ -184,7 +184,9 @@ extension TrainedNetwork {
             (.average, optimizer.average), (.best, best),
         ]
         let named =
-            parts.compactMap { part, values in values.map { (part.rawValue, $0) } }
+            parts.prefix(optimizer.configuration.addsGradient ? 1 : .max).compactMap { part, values in
+                values.map { (part.rawValue, $0) }
+            }
             + optimizer.furtherAverages.map { (StageState.prefix(furtherDecay: $0.decay), $0.values) }
         return named.map { StageState.Vector(prefix: "\(name).\($0)", optimizer: optimizer, values: $1) }
     }

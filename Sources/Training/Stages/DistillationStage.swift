@@ -12,13 +12,18 @@ package final class DistillationStage: TrainingStage {
     package let batch: Int
     package let checkpointInterval: Int
     package let networks: [TrainedNetwork]
+    /// False in a benchmark, whose random numbers may lie where somebody's features are not defined.
+    package var hasRealImages = true
 
     private static let student = 0
     private static let critic = 1
+    /// The moments of ``FeatureMatching``, if the student has that loss.
+    private static let moments = 2
 
     // Names of metrics, beside those of `StudentMetric`.
     private static let matchingLoss = "loss.matching", ganLoss = "loss.gan", regressionLoss = "loss.regression"
-    private static let denoisingLoss = "loss.denoising", observableLoss = "loss.observables"
+    private static let denoisingLoss = "loss.denoising", observableLoss = "loss.observables",
+        featureLoss = "loss.features"
 
     /// The measurements of a student update besides its losses.
     private let observed: [StudentMetric]
@@ -31,6 +36,7 @@ package final class DistillationStage: TrainingStage {
     private let seed: UInt64
     private let regression: Regression?
     let observables: RealObservables?
+    private let features: FeatureMatching?
     private var shares: GradientShares
     private var leastDistance: Double?, bestUpdates: Double?
     private let evaluated: ExportedValues
@@ -51,6 +57,7 @@ package final class DistillationStage: TrainingStage {
         /// Nil until the student has drawn them.
         var images: Tensor?
         var observedRows: Tensor?
+        var featureRows: FeatureMatching.Rows?
     }
     /// What this step has drawn so far, by microbatch. The critic's update uses the images of the student's again.
     private var turns: [Int: Turn] = [:]
@@ -61,7 +68,7 @@ package final class DistillationStage: TrainingStage {
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
-        regression: Regression? = nil, observables: RealObservables? = nil,
+        regression: Regression? = nil, observables: RealObservables? = nil, features: (any FrozenFeatures)? = nil,
         evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
@@ -99,7 +106,8 @@ package final class DistillationStage: TrainingStage {
         weights = .init(
             teacher: teacher.weights(beside: critic), student: student.weights,
             critic: critic.weights)
-        networks = [
+        self.features = features.map { FeatureMatching($0, configuration, seed: seed) }
+        let pair = [
             TrainedNetwork(
                 name: "student", optimizer: student,
                 learningRate: configuration.studentLearningRateSchedule,
@@ -107,7 +115,8 @@ package final class DistillationStage: TrainingStage {
                 best: configuration.keepsBest ? student.newVector() : nil,
                 follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
                 metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
-                    + observed.map(\.rawValue) + shares.losses.map(\.normName)),
+                    + observed.map(\.rawValue) + shares.losses.map(\.normName)
+                    + (features == nil ? [] : [Self.featureLoss])),
             TrainedNetwork(
                 name: "critic", optimizer: critic,
                 learningRate: configuration.criticLearningRateSchedule,
@@ -117,6 +126,9 @@ package final class DistillationStage: TrainingStage {
                     + (configuration.usesGAN
                         ? [StudentMetric.headLoss, .realLogit, .generatedLogit].map(\.rawValue) : [])),
         ]
+        networks =
+            pair
+            + (self.features.map { [TrainedNetwork(name: "features", statistics: $0.moments)] } ?? [])
     }
 
     /// The student's updates so far.
@@ -152,56 +164,84 @@ package final class DistillationStage: TrainingStage {
     }
 
     package func updates(of kind: StepKind) -> [Int] {
-        kind == .criticAndStudent ? [Self.student, Self.critic] : [Self.critic]
+        (kind == .criticAndStudent ? [Self.student] : []) + (features == nil ? [] : [Self.moments]) + [Self.critic]
     }
 
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
+        var turn =
+            try turns[microbatch]
+            ?? Turn(step: index, kind: kind, draws: draw(step: index, microbatch: microbatch, kind))
         precondition(
-            turns[microbatch].map { ($0.step, $0.kind) == (index, kind) } != false,
+            (turn.step, turn.kind) == (index, kind),
             "DistillationStage: step \(index) would use what was drawn for another")
-        let draws = try turns[microbatch]?.draws ?? draw(step: index, microbatch: microbatch, kind)
-        if network == Self.student {
-            let result = step.studentGradient(
-                draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
-            turns[microbatch] = Turn(
-                step: index, kind: kind, draws: draws, images: result.images, observedRows: result.observedRows)
-            var metrics = [
-                Self.matchingLoss: result.matching?.loss ?? 0, Self.ganLoss: result.adversarialLoss ?? 0,
-            ]
-            if let regression {
-                let pairs = try regression.pairs.draw(
-                    microbatchSize, call: draws.student.call, seed: seed, step: index,
-                    firstSample: microbatch * microbatchSize)
-                metrics[Self.regressionLoss] = step.regressionGradient(
-                    pairs, weights.student,
-                    weight: Float(configuration.regressionWeight), distance: regression.distance, gradient: gradient)
-            }
-            let (made, real): (ImageStatistics, ImageStatistics) =
-                if let deviation = images.source.standardisedDeviation {
-                    (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
-                } else {
-                    (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
-                }
-            for metric in observed {
-                metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real)
-            }
-            for loss in shares.losses { metrics[loss.normName] = result.norms[loss] ?? 0 }
-            return metrics
-        } else {
-            let images = turns[microbatch]?.images ?? step.images(draws, weights)
-            let result = step.criticGradient(
-                draws, images: images, observedRows: turns[microbatch]?.observedRows, weights, gradient: gradient,
-                discriminatorWeights: discriminatorWeights)
-            discriminatorWeights = result.discriminatorWeights
-            var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
-            metrics[Self.observableLoss] = result.observableLoss
-            metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
-            metrics[StudentMetric.realLogit.rawValue] = result.realLogit
-            metrics[StudentMetric.generatedLogit.rawValue] = result.generatedLogit
-            return metrics
+        // The critic comes last.
+        defer { if network != Self.critic { turns[microbatch] = turn } }
+        let first = microbatch * microbatchSize
+        if network == Self.student { return try trainStudent(&turn, firstSample: first, gradient: gradient) }
+        let images = turn.images ?? step.images(turn.draws, weights)
+        guard network == Self.moments, let features else {
+            return trainCritic(turn, images: images, gradient: gradient)
         }
+        let rows = turn.featureRows ?? features.rows(of: images, step: index, firstSample: first)
+        features.propose(
+            gradient, generated: rows,
+            call: turn.draws.student.call, realImages: turn.draws.realImages, step: index, firstSample: first)
+        func isFinite(_ x: Tensor) -> Bool { x.buffer.allSatisfy(\.isFinite) }
+        // One such example would spoil the real moments for good. A student that is not finite is left to the checks of health.
+        if hasRealImages, !configuration.features.isEmpty, index < configuration.realFeatureSteps, !isFinite(gradient),
+            rows.allSatisfy(isFinite)
+        {
+            throw DataMismatch(
+                found: "examples whose features are not finite", wanted: "finite ones from distil.features",
+                cure: "guard its logarithms, roots and divisions, and add --fresh")
+        }
+        turn.images = images
+        return [:]
+    }
+
+    private func trainStudent(_ turn: inout Turn, firstSample: Int, gradient: Tensor) throws -> [String: Float] {
+        let (draws, call) = (turn.draws, turn.draws.student.call)
+        var metrics: [String: Float] = [:]
+        let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
+        { images in
+            let match = features?.match(images, call: call, step: turn.step, firstSample: firstSample)
+            (turn.featureRows, metrics[Self.featureLoss]) = (match?.rows, match?.divergence)
+            return match?.slope
+        }
+        (turn.images, turn.observedRows) = (result.images, result.observedRows)
+        metrics[Self.matchingLoss] = result.matching?.loss ?? 0
+        metrics[Self.ganLoss] = result.adversarialLoss ?? 0
+        if let regression {
+            let pairs = try regression.pairs.draw(
+                microbatchSize, call: call, seed: seed, step: turn.step, firstSample: firstSample)
+            metrics[Self.regressionLoss] = step.regressionGradient(
+                pairs, weights.student, weight: Float(configuration.regressionWeight), distance: regression.distance,
+                gradient: gradient)
+        }
+        let (made, real): (ImageStatistics, ImageStatistics) =
+            if let deviation = images.source.standardisedDeviation {
+                (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
+            } else {
+                (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
+            }
+        for metric in observed { metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real) }
+        for loss in shares.losses { metrics[loss.normName] = result.norms[loss] ?? 0 }
+        return metrics
+    }
+
+    private func trainCritic(_ turn: Turn, images: Tensor, gradient: Tensor) -> [String: Float] {
+        let result = step.criticGradient(
+            turn.draws, images: images, observedRows: turn.observedRows, weights, gradient: gradient,
+            discriminatorWeights: discriminatorWeights)
+        discriminatorWeights = result.discriminatorWeights
+        var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
+        metrics[Self.observableLoss] = result.observableLoss
+        metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
+        metrics[StudentMetric.realLogit.rawValue] = result.realLogit
+        metrics[StudentMetric.generatedLogit.rawValue] = result.generatedLogit
+        return metrics
     }
 
     package func didUpdate(network: Int, metrics: [String: Double]) {

@@ -4,6 +4,8 @@ package import DMDDatasets
 package import DMDDiffusion
 import DMDEvaluation
 import DMDModels
+import DMDONNX
+import DMDPublished
 import DMDRuns
 package import DMDTensors
 
@@ -65,6 +67,7 @@ package struct StageFactory {
             classes: configuration.network.classes, images: images, regression: regression,
             observables: configuration.distil.usesObservables || configuration.distil.keepsBest
                 ? try realObservables(images) : nil,
+            features: configuration.distil.featureShare > 0 ? try features(images) : nil,
             evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
     }
 
@@ -85,6 +88,19 @@ package struct StageFactory {
         guard settings.regressionWeight > 0, settings.regressionDistance == .mse else { return nil }
         let source = PairSource(configuration, FrozenTeacher(settings, denoiser: denoiser, trained: trained), examples)
         return .init(pairs: try (try? source.stored()) ?? source.made(), distance: meanSquaredDistance)
+    }
+
+    private func features(_ images: TrainingImages) throws -> any FrozenFeatures {
+        guard configuration.distil.features.isEmpty else {
+            return try OwnFeatures(
+                graph: FeatureGraph(path: configuration.distil.features),
+                decoding: kind.decodingToUnits(of: images.source))
+        }
+        let examples = try images.sample(mostValues: 1 << 20).batch.images
+        let sample = (0..<examples.shape[0]).map { examples.samples($0..<$0 + 1).elements }
+        return try ResNetFeatures(
+            configuration.network.exampleShape,
+            decodedBy: observables ?? kind.observables(of: images.source, sample: []), sample: sample)
     }
 
     private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100

@@ -48,6 +48,18 @@ package struct TrainedNetwork {
     }
 }
 
+extension TrainedNetwork {
+    /// Running statistics. In place of a gradient, each microbatch writes how they should change.
+    init(name: String, statistics: NetworkWeights) {
+        var rule = AdamWConfiguration()
+        rule.addsGradient = true
+        self.init(
+            name: name, optimizer: NetworkOptimizer(statistics, rule, keepsAverage: false),
+            learningRate: LearningRateSchedule(peak: 1, warmupUpdates: 0, totalUpdates: 0, decayFraction: 0),
+            averageKeep: 0, metricNames: [])
+    }
+}
+
 /// A part of the run that trains networks step by step. Its results depend only on (step, microbatch).
 package protocol TrainingStage: AnyObject {
     /// The stage's name in configuration, journal and checkpoints.

@@ -110,6 +110,7 @@ package final class StageSteps {
                 averageKeep: network.nextAverageKeep)
             metrics = zip(network.metricNames, sum.metrics).map { ($0, Double($1 * scale)) }
             self.stage.didUpdate(network: index, metrics: Dictionary(uniqueKeysWithValues: metrics))
+            if optimizer.configuration.addsGradient { return }
             metrics.append(("gradient_norm.\(network.name)", Double(norm)))
             metrics.append(("learning_rate.\(network.name)", Double(rate)))
         }

@@ -287,9 +287,22 @@ extension ArrayTransform {
         if case .unchanged(let levels) = scaling { return levels.observe }
         guard case .columns(let curves) = scaling else { return nil }
         let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
-        return { row in
-            let (values, slopes) = curves.warpedValues(
-                whitening?.restored(row) ?? row, sigmaData: sigmaData, units: units, rounds: true)
+        return decoding { curves.warpedValues($0, sigmaData: sigmaData, units: units, rounds: true) }
+    }
+
+    /// The way from a network's numbers to the units of the data; nil for transforms without a gradient.
+    package func decodingToUnits(sigmaData: Float) -> ShapeObservables.Decoding? {
+        if case .unchanged = scaling { return { Observation($0) { $0 } } }
+        guard case .columns(let curves) = scaling, cellPlaces == nil else { return nil }
+        return decoding { curves.observed($0, sigmaData: sigmaData) }
+    }
+
+    /// Undoes the whitening, and then applies a curve to each number.
+    private func decoding(by curves: @escaping @Sendable ([Float]) -> (values: [Float], slopes: [Float]))
+        -> ShapeObservables.Decoding
+    {
+        { row in
+            let (values, slopes) = curves(whitening?.restored(row) ?? row)
             return Observation(values) {
                 let gradient = zip($0, slopes).map(*)
                 return whitening?.gradient(ofRestored: gradient) ?? gradient

@@ -156,6 +156,16 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         return (values, slopes)
     }
 
+    /// The values of a row in the units of the data, and their derivatives, which ignore the rounding.
+    func observed(_ row: [Float], sigmaData: Float) -> (values: [Float], slopes: [Float]) {
+        let values = decoded(row, sigmaData: sigmaData)
+        var slopes = warpedValues(row, sigmaData: sigmaData, units: row.map { _ in 1 }).slopes
+        for (index, column) in columns.numbers.enumerated() where column.floor > 0 {
+            slopes[index] *= Float(column.floor + abs(values[index]))
+        }
+        return (values.map { Float($0) }, slopes)
+    }
+
     private func offset(of column: Column, unit: Double) -> Double {
         abs(column.scale.centre) > 1000 * unit ? column.scale.centre : 0
     }
