@@ -11,7 +11,7 @@ from ._arrays import save
 from ._call import Signature
 from ._earlier import earlier_keys, earlier_source
 from ._examples import Examples, column_labels, read_examples
-from ._export import TRIAL_COUNT, check_module, frozen_parameters, write_checked
+from ._export import TRIAL_COUNT, check_module, frozen_parameters, write_checked, write_features
 from ._folder import Folder, recorded
 from ._graph import Graph
 from ._messages import BAD_DATA, Error, listed, warn
@@ -22,7 +22,12 @@ from ._student import Student
 from ._types import Data, Module, PathName
 
 # The keys that say what is learnt, and what sets them.
-ARGUMENTS = {"data.conditions": "conditions", "network.noiseSchedule": "a schedule", "network.frozen": "frozen weights"}
+ARGUMENTS = {
+    "data.conditions": "conditions",
+    "network.noiseSchedule": "a schedule",
+    "network.frozen": "frozen weights",
+    "distil.features": "features",
+}
 
 
 def distil(
@@ -32,6 +37,7 @@ def distil(
     *,
     prediction: str | None = None,
     schedule: Data = None,
+    features: Module = None,
     minutes: float = 10,
     calls: int = 1,
     folder: PathName | None = None,
@@ -56,6 +62,9 @@ def distil(
         schedule: The noise schedule of the model's training: `ddpm`, `cosine`, `stableDiffusion`, `flow` or `karras`,
             with parameters as in `"cosine steps=200 time=fraction"`. An array of betas or a scheduler of diffusers
             works too. The default is the usual one for the prediction. Messages call it `network.noiseSchedule`.
+        features: What the student should get right: a PyTorch module or function, or the path of its ONNX file. It
+            takes a batch of examples in the units of the data, and returns one or more tensors with numbers for each.
+            The student learns to match their means and covariances. Messages call it `distil.features`.
         minutes: Roughly how long the run may take.
         calls: How often the student calls its network for one sample.
         folder: Where the run is kept. The default is a new folder in `./runs`. Repeating the call with the same folder
@@ -71,7 +80,7 @@ def distil(
     convention = {"network.prediction": prediction, "network.noiseSchedule": schedule_text(schedule)}
     with Folder.opened(folder, fresh) as home:
         with shown("storing the data" if model is None else "checking and exporting the model", progress, 1):
-            keys = _input_keys(home, model, data, conditions) | convention | {"run.folder": home.run}
+            keys = _input_keys(home, model, data, conditions, features) | convention | {"run.folder": home.run}
         source = keys.pop("data.source")
         keys = {key: value for key, value in keys.items() if value} | settings
         _check_omissions(home, keys)
@@ -116,10 +125,14 @@ def _check_omissions(folder: Folder, keys: Mapping[str, object]) -> None:
         raise folder.refusal(listed(omitted))
 
 
-def _input_keys(folder: Folder, model: Module, data: Data, conditions: Data) -> dict[str, object]:
-    """The keys that name data and model. What is in memory is written to the folder."""
+def _input_keys(folder: Folder, model: Module, data: Data, conditions: Data, features: Module) -> dict[str, object]:
+    """The keys that name data, model and features. What is in memory is written to the folder."""
     file, module = (Path(model).absolute(), None) if _is_path(model) else (None, model)
     keys: dict[str, object] = {"teacher.weights": file}
+    if _is_path(features):
+        keys["distil.features"] = Path(features).absolute()
+    elif features is not None and (_is_path(data) or not callable(features)):
+        raise Error("features must be the path of an ONNX file or, for data in memory, a PyTorch module or function")
     if _is_path(data):
         if module is not None:
             raise Error("a module is exported with some of its data; give them as arrays, or name its ONNX file")
@@ -128,6 +141,8 @@ def _input_keys(folder: Folder, model: Module, data: Data, conditions: Data) -> 
             raise Error("the conditions of a file are the names of its columns or arrays, as texts")
         return keys | {"data.source": Path(data).absolute(), "data.conditions": names}
     if folder.continues and (source := earlier_source(folder.run)):
+        if features is not None:
+            raise folder.refusal("no features")
         return keys | earlier_keys(folder, source, module, data, conditions)
 
     is_onnx = file is not None and file.suffix.lower() == ".onnx"
@@ -136,6 +151,8 @@ def _input_keys(folder: Folder, model: Module, data: Data, conditions: Data) -> 
     if module is None and examples.constants:
         raise Error(f"conditions need a row for each example, not {listed(map(repr, examples.constants.values()))}")
     keys |= _stored_data(folder, examples)
+    if callable(features):
+        keys["distil.features"] = _stored_features(folder, features, examples)
     if module is not None:
         keys |= _stored_model(folder, module, examples)
     elif file and is_onnx and file.exists():
@@ -166,6 +183,12 @@ def _stored_model(folder: Folder, module: Module, examples: Examples) -> dict[st
         graph = write_checked(module, call, examples.inputs(TRIAL_COUNT), draft / "model.onnx")
         place = folder.keep(draft, "model", hashlib.sha256(f"{graph.digest} {asdict(call)}".encode()).hexdigest())
     return {"teacher.weights": place / "model.onnx", "network.frozen": frozen_parameters(module, graph)}
+
+
+def _stored_features(folder: Folder, features: Module, examples: Examples) -> Path:
+    with folder.draft() as draft:
+        graph = write_features(features, examples.inputs(TRIAL_COUNT)[0], draft / "features.onnx")
+        return folder.keep(draft, "features", graph.digest) / "features.onnx"
 
 
 def _in_order_of(graph: Graph, conditions: list[str]) -> list[str]:

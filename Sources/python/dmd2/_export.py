@@ -91,6 +91,27 @@ def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path
     return graph
 
 
+def write_features(features: Module, examples: Array, path: Path) -> Graph:
+    """Exports a module or a function of PyTorch that takes a batch like `examples`."""
+    import torch
+
+    class Features(torch.nn.Module):
+        def __init__(self) -> None:
+            super().__init__()
+            self.function = features
+
+        def forward(self, batch: Data) -> Data:
+            return self.function(batch)
+
+    module, batch = copy_for_export(Features()), torch.from_numpy(np.array(examples, "float32", order="C"))
+    try:
+        module(batch.clone())
+    except Exception as failure:  # of the user's code
+        raise Error(f"features(examples) fails for a tensor of the sizes {list(batch.shape)}: {failure}") from failure
+    write(module, Call([]), (batch,), path)
+    return Graph(path)
+
+
 def frozen_parameters(model: Module, graph: Graph) -> list[str]:
     """Those without `requires_grad` that the graph reads. If that is all of them, as in a moving average, none."""
     read = graph.read_values

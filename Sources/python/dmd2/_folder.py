@@ -1,8 +1,9 @@
 """The folder of a call of `distil`.
 
-    run/            the run
-    data-DIGEST/    data.npz, and in form.json how its owner had it
-    model-DIGEST/   model.onnx, whose metadata say how its module is called
+    run/              the run
+    data-DIGEST/      data.npz, and in form.json how its owner had it
+    model-DIGEST/     model.onnx, whose metadata say how its module is called
+    features-DIGEST/  features.onnx
 
 Inputs are named after their content. So none replaces a file, and a name tells whether a run began with them.
 """
@@ -22,7 +23,8 @@ from ._messages import UNUSABLE_FOLDER, Error
 from ._types import PathName
 
 DIGEST_LENGTH = 16
-KEYS = {"data": "data.source", "model": "teacher.weights"}
+KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features"}
+OTHERS = {"data": "other data or conditions", "model": "another model or other weights", "features": "other features"}
 
 
 def recorded(run: Path, key: str) -> str:
@@ -34,7 +36,7 @@ def recorded(run: Path, key: str) -> str:
 
 
 def stored_input(run: Path, kind: str) -> Path | None:
-    """The folder with a run's "data" or "model", wherever both were moved. None if the run reads somebody's file."""
+    """The folder with a run's input of a kind, wherever both were moved. None if the run reads somebody's file."""
     folder = Path(recorded(run, KEYS[kind])).parent
     if not re.fullmatch(rf"{kind}-[0-9a-f]{{{DIGEST_LENGTH}}}", folder.name):
         return None
@@ -87,7 +89,7 @@ class Folder:
         """Gives the files of a draft their lasting place, unless a run continues that began with others."""
         place = self.path / f"{kind}-{digest[:DIGEST_LENGTH]}"
         if self.continues and Path(recorded(self.run, KEYS[kind])).parent.name != place.name:
-            raise self.refusal("other data or conditions" if kind == "data" else "another model or other weights")
+            raise self.refusal(OTHERS[kind])
         if not place.exists():
             place.mkdir()
             self._added.append((kind, place))
