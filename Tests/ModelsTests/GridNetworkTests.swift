@@ -89,6 +89,20 @@ struct GridNetworkTests {
         #expect(change(sample: [series]) < 0.3 && change(sample: []) > 1)
     }
 
+    @Test(
+        "Quantiles are at the places of a stable sort, also among equal and extreme values",
+        arguments: [1, 2, 77, 1024])
+    func quantiles(count: Int) {
+        let noise = Self.normal(Shape(1, count), seed: 1).elements
+        for values in [noise, noise.map { max(0, (2 * $0).rounded()) }, noise.map { 30 * $0 }] {
+            let order = values.indices.sorted { values[$0] < values[$1] }
+            let ranks = [0, 0.03, 0.15, 0.5, 0.85, 0.97, 1].map { (share: Double) in
+                Int((share * Double(count - 1)).rounded())
+            }
+            #expect(StructureFunctions.placesOfQuantiles(in: values) == ranks.map { order[$0] })
+        }
+    }
+
     @Test("The gradient of observables is that of finite differences", arguments: [[2, 40], [9, 12], [4, 5, 6, 2]])
     func observables(sizes: [Int]) {
         let observables = ShapeObservables(Self.network(sizes, patch: []))

@@ -52,8 +52,9 @@ package struct ShapeObservables: ExampleObservables {
             for b in units[..<index] {
                 let count = Float(a.values.count)
                 record.add([zip(a.values, b.values).reduce(0) { $0 + $1.0 * $1.1 } / count]) { slopes in
-                    a.gradient.add { slopes[0] * b.values[$0] / count }
-                    b.gradient.add { slopes[0] * a.values[$0] / count }
+                    for (own, other) in [(a, b.values), (b, a.values)] {
+                        own.gradient.add(other, other) { [slope = slopes[0]] value, _ in slope * value / count }
+                    }
                 }
             }
         }

@@ -69,20 +69,20 @@ struct StructureFunctions: Sendable {
     /// Adds the statistics of a field to the record. Returns the field without its mean, divided by its deviation.
     func measure(_ field: Field, _ record: inout Record) -> Field {
         let unit = standardised(field, &record)
-        let order = unit.values.indices.sorted { unit.values[$0] < unit.values[$1] }
-        let places = Self.quantiles.map { order[Int(($0 * Double(order.count - 1)).rounded())] }
+        let places = Self.placesOfQuantiles(in: unit.values)
         record.add(places.map { unit.values[$0] }) {
             for (place, slope) in zip(places, $0) { unit.gradient[place] += slope }
         }
         // Saturation and normalisation bound the values themselves.
-        let ends = [order[0], order[order.count - 1]]
+        let ends = [places[0], places[places.count - 1]]
         record.add(ends.map { field.values[$0] }) {
             for (place, slope) in zip(ends, $0) { field.gradient[place] += slope }
         }
         var means = blockSizes.map { _ in Float(0) }
         for (block, value) in zip(blocks, unit.values) { means[block] += value }
         record.add(zip(means, blockSizes).map(/)) { gradient in
-            for (place, block) in blocks.enumerated() { unit.gradient[place] += gradient[block] / blockSizes[block] }
+            let slopes = zip(gradient, blockSizes).map(/)
+            unit.gradient.add { slopes[blocks[$0]] }
         }
         for (axis, size) in sizes.enumerated() {
             for lag in sequence(first: 1, next: { 2 * $0 }).prefix(while: { 4 * $0 <= size }) {
@@ -97,16 +97,31 @@ struct StructureFunctions: Sendable {
         return unit
     }
 
+    /// The places that a stable sort of standardised values would bring to the quantiles. Only the bins that hold these are sorted.
+    static func placesOfQuantiles(in values: [Float]) -> [Int] {
+        let bins = values.map { Int(max(0, min(255, 128 + 32 * $0))) }
+        var starts = [Int](repeating: 0, count: 257)
+        for bin in bins { starts[bin + 1] += 1 }
+        for bin in 0..<256 { starts[bin + 1] += starts[bin] }
+        var (order, next) = (bins, starts)
+        for (place, bin) in bins.enumerated() { (order[next[bin]], next[bin]) = (place, next[bin] + 1) }
+        return quantiles.map { quantile in
+            let rank = Int((quantile * Double(values.count - 1)).rounded())
+            let bin = bins[order[rank]]
+            return order[starts[bin]..<starts[bin + 1]].sorted { values[$0] < values[$1] }[rank - starts[bin]]
+        }
+    }
+
     /// Adds the mean and the logarithm of the deviation.
     private func standardised(_ field: Field, _ record: inout Record) -> Field {
         let count = Float(field.values.count)
         let mean = field.values.reduce(0, +) / count
         let deviation = (field.values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / count + floor).squareRoot()
-        let unit = record.field(field.values.map { ($0 - mean) / deviation }, sizes: sizes)
+        let unit = record.field(field.values.changed { ($0 - mean) / deviation }, sizes: sizes)
         record.add([mean, log(deviation)]) { slopes in
             let constant = (slopes[0] - unit.gradient.reduce(0, +) / deviation) / count
             let factor = (slopes[1] - zip(unit.gradient, unit.values).reduce(0) { $0 + $1.0 * $1.1 }) / count
-            field.gradient.add { constant + (unit.gradient[$0] + factor * unit.values[$0]) / deviation }
+            field.gradient.add(unit.gradient, unit.values) { constant + ($0 + factor * $1) / deviation }
         }
         return unit
     }
@@ -118,19 +133,19 @@ struct StructureFunctions: Sendable {
         let stride = sizes[(axis + 1)...].reduce(1, *)
         let (lines, length, shift) = (sizes[..<axis].reduce(1, *), sizes[axis] * stride, lag * stride)
         var values = [Float](repeating: 0, count: lines * length)
-        for line in 0..<lines {
-            let x = field.values
-            values.add(in: line * length..<(line + 1) * length) {
-                x[$0 &+ (line &+ 1) &* shift] - x[$0 &+ line &* shift]
+        field.values.withUnsafeBufferPointer { x in
+            values.add(lines: lines, of: length, every: length) { line, place in
+                let first = line &* (length &+ shift) &+ place
+                return x[first &+ shift] - x[first]
             }
         }
         let result = record.field(values, sizes: sizes)
         record.add([]) { _ in
-            let slopes = result.gradient
-            for line in 0..<lines {
-                let first = line * (length + shift)
-                field.gradient.add(in: first..<first + length) { -slopes[$0 &- line &* shift] }
-                field.gradient.add(in: first + shift..<first + shift + length) { slopes[$0 &- (line &+ 1) &* shift] }
+            result.gradient.withUnsafeBufferPointer { slopes in
+                field.gradient.add(lines: lines, of: length, every: length + shift) { -slopes[$0 &* length &+ $1] }
+                field.gradient.add(lines: lines, of: length, every: length + shift, from: shift) {
+                    slopes[$0 &* length &+ $1]
+                }
             }
         }
         return result
@@ -142,7 +157,7 @@ struct StructureFunctions: Sendable {
         let square = x.reduce(0) { $0 + $1 * $1 } / count + floor
         record.add([log(square) / 2]) { slopes in
             let factor = slopes[0] / (count * square)
-            field.gradient.add { factor * x[$0] }
+            field.gradient.add(x, x) { x, _ in factor * x }
         }
     }
 
@@ -150,24 +165,54 @@ struct StructureFunctions: Sendable {
     /// fields from smooth ones with a few edges.
     private func addPowerMeans(of field: Field, _ record: inout Record) {
         let x = field.values
-        let squares = x.map { $0 * $0 + floor }
-        let roots = squares.map { $0.squareRoot() }
+        let squares = x.changed { [floor] in $0 * $0 + floor }
+        let roots = squares.changed { $0.squareRoot() }
         for (exponent, powers) in [
-            (Float(0.5), roots.map { $0.squareRoot() }), (1, roots), (4, squares.map { $0 * $0 }),
+            (Float(0.5), roots.changed { $0.squareRoot() }), (1, roots), (4, squares.changed { $0 * $0 }),
         ] {
             let sum = powers.reduce(0, +)
             record.add([log(sum / Float(x.count)) / exponent]) { slopes in
                 let factor = slopes[0] / sum
-                field.gradient.add { factor * powers[$0] * x[$0] / squares[$0] }
+                powers.withUnsafeBufferPointer { powers in
+                    x.withUnsafeBufferPointer { x in
+                        squares.withUnsafeBufferPointer { squares in
+                            field.gradient.add { factor * powers[$0] * x[$0] / squares[$0] }
+                        }
+                    }
+                }
             }
         }
     }
 }
 
+// Without checks of indices and capacity, the compiler makes vectors of these loops.
 extension [Float] {
-    /// Adds a term to each element, or to those in a range.
+    /// Adds a term to each element.
     @inline(always)
-    mutating func add(in range: Range<Int>? = nil, _ term: (_ place: Int) -> Float) {
-        withUnsafeMutableBufferPointer { sums in for place in range ?? sums.indices { sums[place] += term(place) } }
+    mutating func add(_ term: (_ place: Int) -> Float) { add(lines: 1, of: count, every: 0) { term($1) } }
+
+    /// The same with the elements of two arrays that are as long.
+    @inline(always)
+    mutating func add(_ a: Self, _ b: Self, _ term: (Float, Float) -> Float) {
+        a.withUnsafeBufferPointer { a in b.withUnsafeBufferPointer { b in add { term(a[$0], b[$0]) } } }
+    }
+
+    /// The same for some runs of `length` elements.
+    @inline(always)
+    fileprivate mutating func add(
+        lines: Int, of length: Int, every step: Int, from first: Int = 0, _ term: (_ line: Int, _ place: Int) -> Float
+    ) {
+        withUnsafeMutableBufferPointer { sums in
+            for line in 0..<lines {
+                for place in 0..<length { sums[first &+ line &* step &+ place] += term(line, place) }
+            }
+        }
+    }
+
+    @inline(always)
+    fileprivate func changed(by function: (Float) -> Float) -> Self {
+        var result = self
+        result.withUnsafeMutableBufferPointer { x in for place in x.indices { x[place] = function(x[place]) } }
+        return result
     }
 }
