@@ -9,9 +9,9 @@ package struct PromptList: ExampleSource {
     /// `side` and `channels` are the size of the images that the networks would learn.
     ///
     /// Throws: `unreadable` or `notText` if the file cannot be read, and `noPrompts` if it has no caption.
-    package init(path: String, side: Int, channels: Int) throws(DatasetError) {
+    package init(path: String, shape: ExampleShape) throws(DatasetError) {
         captions = try Self.captions(path: path)
-        shape = ExampleShape(pictureSide: side, channels: channels)
+        self.shape = shape
     }
 
     /// The captions in the file at `path`: at least one.

@@ -21,10 +21,10 @@ package struct ImageClassifier: Sendable {
     private let featureLayer: LinearLayer
     private let logitLayer: LinearLayer
 
-    /// The network for square images of `resolution` pixels a side.
+    /// The network for images that are `resolution` pixels high. Without a `width`, they are square.
     ///
     /// Traps: if a size is not positive.
-    package init(resolution: Int, imageChannels: Int, classes: Int) {
+    package init(resolution: Int, width: Int? = nil, imageChannels: Int, classes: Int) {
         precondition(
             resolution > 0 && imageChannels > 0 && classes > 0,
             "a classifier of \(resolution) pixels a side, \(imageChannels) image channels, \(classes) classes")
@@ -32,27 +32,27 @@ package struct ImageClassifier: Sendable {
         var layout = ParameterLayout()
         input = ConvolutionLayer(&layout, "input", inputs: imageChannels, outputs: narrow, kernel: 3)
         var blocks: [(norm: NormalizationLayer, convolution: ConvolutionLayer)] = []
-        var (side, channels) = (resolution, narrow)
+        var (sides, channels) = ([resolution, width ?? resolution], narrow)
         func addBlock(stride: Int) {
             let name = "blocks.\(blocks.count)"
             let norm = NormalizationLayer(&layout, name + ".norm", channels: channels)
             let convolution = ConvolutionLayer(
                 &layout, name + ".conv", inputs: channels, outputs: wide, kernel: 3, stride: stride)
             blocks.append((norm, convolution))
-            (side, channels) = ((side - 1) / stride + 1, wide)
+            (sides, channels) = (sides.map { ($0 - 1) / stride + 1 }, wide)
         }
-        while side > 4 { addBlock(stride: 2) }
+        while sides.contains(where: { $0 > 4 }) { addBlock(stride: 2) }
         addBlock(stride: 1)
         outputNorm = NormalizationLayer(&layout, "output_norm", channels: channels)
         featureLayer = LinearLayer(
-            &layout, "features", inputs: side * side * channels, outputs: Self.featureCount)
+            &layout, "features", inputs: sides.reduce(channels, *), outputs: Self.featureCount)
         logitLayer = LinearLayer(&layout, "logits", inputs: Self.featureCount, outputs: classes)
         (self.blocks, self.layout, self.classes) = (blocks, layout, classes)
     }
 
     /// The features of images, after their activation: what the last layer sees.
     ///
-    /// Shapes: images `[N, resolution, resolution, imageChannels]`, values in -1...1; result `[N, 64]`.
+    /// Shapes: images `[N, H, W, imageChannels]`, values in -1...1; result `[N, 64]`.
     package func features(_ images: Variable, _ weights: BoundWeights) -> Variable {
         weights.compute("features", [images]) { [features($0[0], in: $1)] }[0]
     }
@@ -66,7 +66,7 @@ package struct ImageClassifier: Sendable {
 
     /// The logits of images, for training.
     ///
-    /// Shapes: images `[N, resolution, resolution, imageChannels]`, result `[N, classes]`.
+    /// Shapes: images `[N, H, W, imageChannels]`, result `[N, classes]`.
     package func logits(_ images: Variable, _ weights: BoundWeights) -> Variable {
         weights.compute("logits", [images]) { [logitLayer(features($0[0], in: $1), $1)] }[0]
     }

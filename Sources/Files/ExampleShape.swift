@@ -6,7 +6,7 @@ package struct ExampleShape: Sendable, Equatable, Codable {
     package let sizes: [Int]
     /// True for each axis of channels.
     package let areChannels: [Bool]
-    /// Nil for arrays and rows.
+    /// The height of a picture. Nil for arrays and rows.
     package private(set) var pictureSide: Int?
 
     /// Up to so many numbers in a single axis are taken for different quantities, and more for a series.
@@ -14,8 +14,10 @@ package struct ExampleShape: Sendable, Equatable, Codable {
     /// An axis beside a longer one has channels if it is at most this long, and comes first or last.
     private static let mostChannels = 12
 
-    package init(pictureSide side: Int, channels: Int) {
-        (sizes, areChannels) = ([side, side, channels], [side == 1, side == 1, true])
+    /// Without a `width`, the picture is square.
+    package init(pictureSide side: Int, width: Int? = nil, channels: Int) {
+        sizes = [side, width ?? side, channels]
+        areChannels = [side == 1, sizes[1] == 1, true]
         pictureSide = side
     }
 

@@ -177,7 +177,7 @@ package struct CycleBenchmark {
                     states: texts.map { $0.states.tokens + $0.states.pooled },
                     nothing: text.nothing.tokens + text.nothing.pooled, pooledCount: text.nothing.pooled.count,
                     sizes: text.sizes)
-            }, shape: ExampleShape(pictureSide: network.resolution, channels: network.imageChannels),
+            }, shape: network.imageShape,
             classCount: network.classes)
         return TrainingImages(images, seed: configuration.run.seed)
     }

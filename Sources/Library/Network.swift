@@ -85,8 +85,10 @@ public struct Network: Sendable, Equatable {
         self.configuration = configuration
     }
 
-    /// The height and the width of its images in pixels.
+    /// The height of its images in pixels.
     public var resolution: Int { configuration.resolution }
+    /// Their width, which is the same unless the run had `data.width`.
+    public var width: Int { configuration.imageWidth }
     /// The numbers of a pixel: 1 in a grey image, 3 in a colour image.
     public var imageChannels: Int { configuration.imageChannels }
     /// The number of labels that its images can have.
@@ -137,10 +139,10 @@ public struct Network: Sendable, Equatable {
     /// Throws: if there is not one for each of `count` labels, or if they have another size than the network's.
     func tensor(_ images: Images, count: Int) throws(DMDError) -> Tensor {
         guard images.count == count else { throw .argument("there are \(images.count) images, but \(count) labels") }
-        guard images.height == resolution, images.width == resolution, images.channels == imageChannels else {
+        guard images.height == resolution, images.width == width, images.channels == imageChannels else {
             throw .argument(
                 "the images have \(images.height) x \(images.width) x \(images.channels) values; this network needs "
-                    + "\(resolution) x \(resolution) x \(imageChannels)")
+                    + "\(resolution) x \(width) x \(imageChannels)")
         }
         return Tensor(images.values, denoiser.shape(count))
     }

@@ -12,6 +12,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// Height and width of an image in pixels, or of its latents. File key: `data.resolution`.
     package var resolution: Int
 
+    /// The width of pictures that are not square, whose height is ``resolution``; otherwise 0. File key: `data.width`.
+    package var width: Int {
+        get { chosenWidth ?? 0 }
+        set { chosenWidth = newValue == 0 ? nil : newValue }
+    }
+    private var chosenWidth: Int?
+
     /// 1 for greyscale, 3 for RGB. File key: `data.imageChannels`.
     package var imageChannels: Int
 
@@ -172,10 +179,16 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
 }
 
 extension NetworkConfiguration {
+    package var imageWidth: Int { chosenWidth ?? resolution }
+
+    /// The axes of the network's input. An array is a single pixel.
+    package var imageShape: ExampleShape {
+        ExampleShape(pictureSide: resolution, width: imageWidth, channels: imageChannels)
+    }
+
     /// The examples as the network sees them. An `mlp` sees an array as one axis.
     package var exampleShape: ExampleShape {
         if !arraySizes.isEmpty { return ExampleShape(arraySizes: arraySizes) }
-        return resolution == 1
-            ? ExampleShape(arraySizes: [imageChannels]) : ExampleShape(pictureSide: resolution, channels: imageChannels)
+        return resolution == 1 ? ExampleShape(arraySizes: [imageChannels]) : imageShape
     }
 }

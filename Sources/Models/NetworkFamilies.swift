@@ -68,7 +68,7 @@ extension Denoiser {
             Preconditioning(
                 prediction: configuration.prediction, schedule: configuration.noiseSchedule,
                 sigmaData: Float(configuration.sigmaData)),
-            imageShape: (configuration.resolution, configuration.resolution, configuration.imageChannels))
+            imageShape: (configuration.resolution, configuration.imageWidth, configuration.imageChannels))
         (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
         startPatterns = configuration.startWaves.map { $0.pattern(sizes: configuration.exampleShape.sizes) }
         if case let ends = configuration.studentRange, ends.count == 2 {
@@ -83,6 +83,9 @@ extension NetworkConfiguration {
         if !sizeFaults.isEmpty { return sizeFaults }
         if !patch.isEmpty, !backbone.family.readsPatches {
             return [NetworkFault("network.patch", "is for network.type dit and grid; leave it out")]
+        }
+        if width != 0, backbone != .grid || min(resolution, width) == 1 {
+            return [NetworkFault("data.width", "is for pictures of at least 2 x 2 and network.type grid; leave it out")]
         }
         if knowsAngles, backbone != .rings {
             return [NetworkFault("network.knowsAngles", "is for network.type rings; leave it out")]
@@ -123,6 +126,7 @@ extension NetworkConfiguration {
         let sizes: [(key: String, values: [Int], most: Int)] = [
             ("network.textChannels", textChannels == 0 ? [] : [textChannels], 1 << 14),
             ("network.textWords", [textWords], 1 << 10),
+            ("data.width", width == 0 ? [] : [width], 1 << 16),
             ("data.resolution", [resolution], 1 << 16), ("data.imageChannels", [imageChannels], 1 << 24),
             ("data.classes", [classes], 1 << 20), ("network.channels", [channels], 1 << 14),
             ("network.channelMultipliers", channelMultipliers, 1 << 10),

@@ -28,7 +28,7 @@ struct PictureLevelsTests {
                 "values from 310 to 4,095 of 65,535; scaled so that 4,095 is white"
             ])
         let brightness = try PictureSurvey(path: folder.path).pictures.map { picture in
-            CentredSquare.scaled(try picture.picture(), side: 1, channels: 1, levels: values.levels)
+            CentreCrop.scaled(try picture.picture(), to: .init(pictureSide: 1, channels: 1), levels: values.levels)
         }
         let dark = Float(2 * 310.0 / 4095 - 1)
         #expect(brightness == [[dark], [dark]])
@@ -55,7 +55,7 @@ struct PictureLevelsTests {
         #expect(notes.first == "values from 0 to 1 of 255; scaled so that 255 is white")
         #expect(notes.last?.hasSuffix("set data.levels to [0, 1]") == true, "\(notes)")
         let levels = PictureLevels(.init(black: 0, white: 1))
-        let square = CentredSquare.scaled(Picture(mask), side: 1, channels: 1, levels: levels)
+        let square = CentreCrop.scaled(Picture(mask), to: .init(pictureSide: 1, channels: 1), levels: levels)
         #expect(square == [-1])
         #expect(values.notes(levels, channels: 1) == ["values from 0 to 1 of 255; scaled so that 1 is white"])
     }
@@ -90,7 +90,8 @@ struct PictureLevelsTests {
     func grey() {
         func grey(_ samples: [UInt8]) -> Float {
             let picture = Picture(Raster(width: 1, height: 1, channels: 3, samples: samples))
-            return (CentredSquare.scaled(picture, side: 1, channels: 1, levels: PictureLevels())[0] + 1) * 127.5
+            return (CentreCrop.scaled(picture, to: .init(pictureSide: 1, channels: 1), levels: PictureLevels())[0] + 1)
+                * 127.5
         }
         #expect(abs(grey([77, 77, 77]) - 77) < 1e-4)
         let (red, blue): (Float, Float) = (0.299 * 255, 0.114 * 255)

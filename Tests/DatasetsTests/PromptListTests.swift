@@ -1,4 +1,5 @@
 import DMDDatasets
+import DMDFiles
 import Foundation
 import Testing
 
@@ -15,7 +16,7 @@ struct PromptListTests {
         let text = ["red apple", "", "  ", " fox, \"café\" ", "fox"].joined(separator: lineBreak)
         for text in [text, text + lineBreak] {
             try withFile(text) { path in
-                let prompts = try PromptList(path: path, side: 4, channels: 3)
+                let prompts = try PromptList(path: path, shape: .init(pictureSide: 4, channels: 3))
                 #expect(prompts.captions == ["red apple", "fox, \"café\"", "fox"] && !prompts.hasImages)
                 let examples = prompts.examples([2, 0])
                 #expect(examples.captions == ["fox", "red apple"])
@@ -40,7 +41,9 @@ struct PromptListTests {
     @Test("A file without a prompt is refused by name")
     func empty() throws {
         try withFile("\n \n") { path in
-            #expect(throws: DatasetError.noPrompts(path: path)) { try PromptList(path: path, side: 4, channels: 3) }
+            #expect(throws: DatasetError.noPrompts(path: path)) {
+                try PromptList(path: path, shape: .init(pictureSide: 4, channels: 3))
+            }
         }
     }
 }

@@ -57,6 +57,29 @@ struct ImageSizeTests {
         #expect(grid.channels == channels && (grid.width - 2) / 10 == (grid.height - 2) / 3)
     }
 
+    @Test("A run learns oblong pictures of two classes, and judges its samples")
+    func oblong() throws {
+        let (run, data) = (TemporaryRun(), TemporaryRun())
+        for number in 0..<80 {
+            let samples = (0..<12 * 22 * 3).map { UInt8(number % 2 * 120 + (number * 31 + $0 * 7) % 60) }
+            try DurableFolder.create("\(data.folder)/\(number % 2)")
+            try AtomicFile.write(
+                PNGFile.encode(Raster(width: 22, height: 12, channels: 3, samples: samples)),
+                to: "\(data.folder)/\(number % 2)/\(number).png")
+        }
+        var configuration = TinyRun(folder: run.folder).configuration
+        configuration.data.source = .file(path: data.folder)
+        configuration.network = NetworkConfiguration(
+            resolution: 6, imageChannels: 3, classes: 2, channelMultipliers: [1, 2], attentionResolutions: [])
+        (configuration.network.backbone, configuration.network.width) = (.grid, 11)
+        _ = try runAllStages(configuration)
+
+        #expect(try configuration.kind.openPreparedData().shape.sizes == [6, 11, 3])
+        let evaluation = try Data(contentsOf: URL(filePath: run.layout.evaluation))
+        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluation)
+        #expect(result.student.frechetDistance?.isFinite == true)
+    }
+
     @Test("Before a network has trained, a run may go on with another size, and makes the small pictures again")
     func changedSize() throws {
         let (run, data) = (TemporaryRun(), TemporaryRun())

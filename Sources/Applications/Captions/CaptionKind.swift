@@ -102,7 +102,7 @@ package struct CaptionKind: PictureKind {
         let captions = pictures?.captions ?? []
         let chosen = captions.indices.spread(atMost: configuration.evaluate.images)
         let autoencoder = try configuration.loadAutoencoder()
-        let width = network.resolution * network.resolution * network.imageChannels
+        let width = network.imageShape.count
         // The rows of broken pictures are NaN.
         let rows = try ranks.rows(chosen.count, width: width) { range in
             try chosen[range].flatMap { number -> [Float] in
@@ -120,6 +120,6 @@ package struct CaptionKind: PictureKind {
         return LabelledImages(
             pixels: kept.flatMap { rows[$0 * width..<($0 + 1) * width] }, labels: kept.map { _ in 0 },
             captions: kept.map { captions[chosen[$0]] },
-            shape: ExampleShape(pictureSide: network.resolution, channels: network.imageChannels))
+            shape: network.imageShape)
     }
 }

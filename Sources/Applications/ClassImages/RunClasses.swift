@@ -27,7 +27,7 @@ extension PictureKind {
                 wanted: "the \(text(recorded, without: survey.classNames)), that the run began with",
                 cure: "correct the data, or begin again with --fresh")
         }
-        return try opened(survey, in: recorded, side: source.shape.sizes[0])
+        return try opened(survey, in: recorded)
     }
 
     /// Writes down the order of the classes, unless the run has done this before.
@@ -43,9 +43,9 @@ extension PictureKind {
         }
     }
 
-    private func opened(_ survey: PictureSurvey, in order: [String], side: Int) throws -> any ExampleSource {
+    private func opened(_ survey: PictureSurvey, in order: [String]) throws -> any ExampleSource {
         StoredPictures(
-            try PictureSurvey(path: survey.path, wanted: .classes(survey.classCount), classOrder: order), side: side,
+            try PictureSurvey(path: survey.path, wanted: .classes(survey.classCount), classOrder: order),
             configuration)
     }
 
@@ -58,14 +58,13 @@ extension PictureKind {
         guard case .folders = survey.layout.source, otherOrder != survey.classNames,
             FileManager.default.fileExists(atPath: RunFolderLayout(configuration.run.folder).latents)
         else { return source }
-        let other = try opened(survey, in: otherOrder, side: source.shape.sizes[0])
+        let other = try opened(survey, in: otherOrder)
         guard let otherPictures = other.survey?.pictures,
             let (files, make) = try latents(of: source, batch: 1).map({ ($0.files.keepingBatch, $0.make) }),
             let makeOther = try latents(of: other, batch: 1)?.make
         else { return source }
         for index in survey.pictures.indices where survey.pictures[index] != otherPictures[index] {
-            let network = configuration.network
-            let count = network.resolution * network.resolution * network.imageChannels
+            let count = configuration.network.imageShape.count
             guard let stored = try? files.values([index], elementCount: count) else { continue }
             func difference(_ make: (Range<Int>, (String) -> Void) throws -> BatchFiles.Batch) throws -> Float {
                 let batch = try make(index..<index + 1) { _ in }

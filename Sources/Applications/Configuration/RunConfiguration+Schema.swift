@@ -83,6 +83,10 @@ extension RunConfiguration: ConfigurationFile {
             "data.resolution", \.network.resolution, .atLeast(1),
             "height and width of an image in pixels, or of its latents", binding: .stage(.teacher)),
         ConfigurationKey(
+            "data.width", \.network.width, .atLeast(0),
+            "for network.type grid: width of pictures that are not square, whose height is then data.resolution; 0 = square",
+            binding: .stage(.teacher), before: 0),
+        ConfigurationKey(
             "data.imageChannels", \.network.imageChannels, .atLeast(1),
             "image channels: 1 = greyscale, 3 = RGB; points have 2, taef2 latents 32"),
         ConfigurationKey("data.classes", \.network.classes, .atLeast(1), "number of classes"),

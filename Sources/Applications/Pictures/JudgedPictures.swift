@@ -40,7 +40,7 @@ struct JudgedPictures: JudgedData {
 
         let some = try images.gather(indices.spread(atMost: autoencoder == nil ? 100 : 16)).images
         let sample = autoencoder?.decode(some) ?? some
-        shape = ExampleShape(pictureSide: sample.shape[1], channels: sample.shape[3])
+        shape = ExampleShape(pictureSide: sample.shape[1], width: sample.shape[2], channels: sample.shape[3])
         examiner = try Examiner(
             names: [], shape: shape,
             sample: Self.values(sample).map { [classes] in Self.example($0, label: 0, classes: classes) })

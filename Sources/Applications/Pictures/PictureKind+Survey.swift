@@ -16,30 +16,34 @@ extension PictureKind {
         guard DataFormat(at: path) == .pictures else { throw CommandFailure(noRulesFor: path) }
         let survey = try PictureSurvey(path: path)
         let pictures = survey.pictures.spread(atMost: 32).compactMap {
-            (try? $0.picture()).map { (side: min($0.height, $0.width), channels: $0.channels) }
+            (try? $0.picture()).map { (size: PictureSize(height: $0.height, width: $0.width), channels: $0.channels) }
         }
         guard !pictures.isEmpty else {
             throw CommandFailure(.badData, "\(survey.path): no picture can be read; see dmd2 data check")
         }
-        let side = pictures.map(\.side).sorted()[pictures.count / 2]
-        draft.set("as the pictures are, at a size that the time allows") { [budget = draft.budget] run in
-            run.network.resolution = pictureSide(ofPicturesWith: side, budget)
+        let mayBeOblong =
+            !draft.run.teacher.isGiven && [nil, .grid].contains(draft.givenType)
+            && draft.givenKeys.isDisjoint(with: ["data.resolution", "data.width"])
+        let usual = PictureSize(usualAmong: pictures.map(\.size), mayBeOblong: mayBeOblong)
+        let size = usual.fitted(to: draft.budget)
+        draft.set("as the pictures are, at a size that the time allows") { run in
+            (run.network.resolution, run.network.width) = (size.height, size.width == size.height ? 0 : size.width)
             run.network.imageChannels = pictures.map(\.channels).max() ?? 3
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
         }
-        let network = draft.run.network
-        if side > network.resolution, !draft.givenKeys.contains("data.resolution") {
+        if size != usual, !draft.givenKeys.contains("data.resolution") {
             draft.notes.append(
-                "scales pictures of about \(NumberText.count(side)) pixels a side down to \(network.resolution); more minutes "
-                    + "or cores, or --set data.resolution, give larger ones")
+                "scales pictures of about \(usual) pixels down to \(size); more minutes or cores, or --set data.resolution "
+                    + "and data.width, give larger ones")
         }
         return Survey(network.exampleShape, count: survey.pictures.count)
     }
 
-    /// The side to which pictures are scaled. Twice the side takes eight times the time. None is enlarged.
-    private static func pictureSide(ofPicturesWith shortestSide: Int, _ budget: Budget) -> Int {
-        let doublings = min(4, max(0, Int(log2(max(1, budget.scale)) / 3)))
-        return min(shortestSide, 32 << doublings)
+    /// With as many pixels as 32 x 32 in ten minutes on two cores, and twice the sides in each sixfold time. Nothing is enlarged.
+    func fitted(to budget: Budget) -> Self {
+        let side = 32 << (1...4).count { budget.scale >= pow(6, Double($0)) }
+        let shorter = Double(side) * min(proportion, 1 / proportion).squareRoot()
+        return Self(shorterSide: min(shorterSide, max(4, 4 * Int((shorter / 4).rounded()))), proportion: proportion)
     }
 }

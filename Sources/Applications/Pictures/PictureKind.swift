@@ -10,7 +10,7 @@ package import DMDTraining
 import Foundation
 
 /// What class images, captions and published models have in common: the examples are pictures. The networks learn them
-/// as small squares, or as the latents of an autoencoder.
+/// at a small size, or as the latents of an autoencoder.
 package protocol PictureKind: KindWithRules {}
 
 /// The rules about keys for pictures.
@@ -21,6 +21,10 @@ let pictureRelations: [ConfigurationRelation<RunConfiguration>] = [
     },
     ConfigurationRelation("data.levels", ["data.source"]) {
         $0.data.levels.isEmpty || $0.mayHavePictureFiles
+            ? nil : "is for the picture files of a folder, a tar or a zip file in data.source; leave it out"
+    },
+    ConfigurationRelation("data.width", ["data.source"]) {
+        $0.network.width == 0 || $0.mayHavePictureFiles
             ? nil : "is for the picture files of a folder, a tar or a zip file in data.source; leave it out"
     },
     ConfigurationRelation("data.labels", ["data.source"]) {
@@ -102,6 +106,7 @@ extension PictureKind {
         guard source.hasImages && isPrepared else { return nil }
         let (data, network) = (configuration.data, configuration.network)
         var origin = ["captions.sha256": source.captionsSHA256, "resolution": String(network.resolution)]
+        if network.width > 0 { origin["width"] = String(network.width) }
         if !data.autoencoder.isEmpty {
             let path = try autoencoderPath(data.autoencoder)
             origin["autoencoder.sha256"] = try RunCache(configuration).sha256(of: "autoencoder", at: path) {
@@ -162,7 +167,7 @@ extension PictureKind {
         // An autoencoder reads colours only.
         let isLearnt = configuration.data.autoencoder.isEmpty
         let contrast = isLearnt ? contrast(of: pictures) : nil
-        return try pictures.scale.notes(channels: isLearnt ? pictures.channels : nil)
+        return try pictures.scale.notes(channels: isLearnt ? pictures.shape.channelCount : nil)
             + (contrast?.advice.map { ["pixels as the networks see them: \(contrast?.measured ?? ""): \($0)"] } ?? [])
     }
 

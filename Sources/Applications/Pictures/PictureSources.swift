@@ -6,23 +6,25 @@ import DMDPublished
 import DMDTraining
 import Foundation
 
-extension PictureKind {
-    /// The side of the square, in pixels of a picture, that becomes one pixel of the networks' images.
-    private var pictureScale: Int {
-        configuration.data.autoencoder.isEmpty
-            ? 1 : configuration.teacher.model?.pipeline.latents.pixelsPerLatent ?? TinyAutoencoder.scale
+extension RunConfiguration {
+    /// The pictures as the networks get them, or as the autoencoder does.
+    var pictureShape: ExampleShape {
+        guard !data.autoencoder.isEmpty else { return network.imageShape }
+        let scale = teacher.model?.pipeline.latents.pixelsPerLatent ?? TinyAutoencoder.scale
+        return ExampleShape(pictureSide: scale * network.resolution, width: scale * network.imageWidth, channels: 3)
     }
+}
 
+extension PictureKind {
     /// Opens the data set. It does not yet read the images of an uncompressed file or a folder. With an autoencoder,
     /// the images are the pictures that it will turn into latents.
     ///
     /// Throws: `DatasetError` if a file is missing or damaged, `DataMismatch` if the images do not fit the network.
     func openPictures() throws -> any ExampleSource {
         let (data, network) = (configuration.data, configuration.network)
-        let side = network.resolution * pictureScale
         let examples: any ExampleSource =
             if case .file(let path) = data.source {
-                try openFile(path, side: side)
+                try openFile(path)
             } else {
                 try DigitsRecords.embedded()
             }
@@ -34,10 +36,7 @@ extension PictureKind {
         let found = (examples.shape.sizes, examples.classCount)
         // With an autoencoder, the data must be pictures that it can read. Prompts without pictures have the size of
         // the networks' images.
-        let wanted =
-            data.autoencoder.isEmpty || !examples.hasImages
-            ? ([network.resolution, network.resolution, network.imageChannels], network.classes)
-            : ([side, side, 3], network.classes)
+        let wanted = ((examples.hasImages ? configuration.pictureShape : network.imageShape).sizes, network.classes)
         guard found == wanted else {
             func text(_ size: ([Int], Int)) -> String {
                 "\(size.0.map(String.init).joined(separator: "x")) images of \(size.1) classes"
@@ -61,15 +60,17 @@ extension PictureKind {
             ?? PictureSurvey(path: path, wanted: network.readsCaptions ? .captions : .classes(network.classes))
     }
 
-    private func openFile(_ path: String, side: Int) throws -> any ExampleSource {
-        let (labels, network) = (configuration.data.labels, configuration.network)
+    private func openFile(_ path: String) throws -> any ExampleSource {
+        let (labels, network, side) = (
+            configuration.data.labels, configuration.network, configuration.pictureShape.sizes[0]
+        )
         switch DataFormat(at: path) {
         case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays or a table, not pictures")
         case .lmdb:
             let images = try LMDBImages(path: path, resolution: side, classes: modelClasses?.count ?? network.classes)
             return modelClasses == nil ? images : ClassCaptions(images)
-        case .pictures: return StoredPictures(try survey(of: path), side: side, configuration)
-        case .prompts: return try PromptList(path: path, side: network.resolution, channels: network.imageChannels)
+        case .pictures: return StoredPictures(try survey(of: path), configuration)
+        case .prompts: return try PromptList(path: path, shape: network.imageShape)
         case .records:
             return labels.isEmpty
                 ? try DigitsRecords.read(path: path)
@@ -120,6 +121,6 @@ extension PictureKind {
             throw DatasetError.unusable(
                 source: survey.path, problem: "its pictures have no captions; write them, or remove the folder")
         }
-        return StoredPictures(survey, side: configuration.network.resolution * pictureScale, configuration)
+        return StoredPictures(survey, configuration)
     }
 }

@@ -3,27 +3,22 @@ import DMDFiles
 import DMDModels
 import DMDTraining
 
-/// Pictures with captions or classes. Each is read, cropped to a square and scaled only when somebody asks for it.
+/// Pictures with captions or classes. Each is read, cropped and scaled only when somebody asks for it.
 struct StoredPictures: ExampleSource {
     let captions: [String]
     let labels: [Int]
     let classCount: Int
     let survey: PictureSurvey?
-    /// 1 for a network that learns grey pictures.
-    let channels: Int
+    let shape: ExampleShape
     let scale: PictureScale
     private let pictures: [StoredFile]
-    private let side: Int
 
-    /// `side` is the height and width that the pictures get.
-    init(_ survey: PictureSurvey, side: Int, _ configuration: RunConfiguration) {
+    init(_ survey: PictureSurvey, _ configuration: RunConfiguration) {
         (pictures, captions, labels) = (survey.pictures, survey.captions, survey.labels)
-        (classCount, self.survey, self.side) = (survey.classCount, survey, side)
-        channels = configuration.data.autoencoder.isEmpty && configuration.network.imageChannels == 1 ? 1 : 3
+        (classCount, self.survey, shape) = (survey.classCount, survey, configuration.pictureShape)
         scale = PictureScale(configuration, survey.pictures)
     }
 
-    var shape: ExampleShape { ExampleShape(pictureSide: side, channels: channels) }
     var count: Int { pictures.count }
 
     /// Reads a picture as its file has it.
@@ -34,7 +29,7 @@ struct StoredPictures: ExampleSource {
         pixels.reserveCapacity(indices.count * elementCount)
         for index in indices {
             let picture = try picture(index)
-            pixels += CentredSquare.scaled(picture, side: side, channels: channels, levels: try scale.levels())
+            pixels += CentreCrop.scaled(picture, to: shape, levels: try scale.levels())
         }
         return LabelledImages(
             pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] }, shape: shape,
@@ -58,7 +53,7 @@ struct PreparedPictures: ExampleSource {
     init(
         _ source: any ExampleSource, leaving leftOut: [Int], in files: BatchFiles, _ network: NetworkConfiguration
     ) {
-        shape = ExampleShape(pictureSide: network.resolution, channels: network.imageChannels)
+        shape = network.imageShape
         classCount = source.classCount
         kept = source.indices(leaving: leftOut)
         (labels, captions) = source.meanings(of: kept)

@@ -89,7 +89,7 @@ private struct EncodedExamples: ExampleSource {
         _ source: any ExampleSource, latents: BatchFiles?, texts: BatchFiles, _ model: ModelFolder,
         _ network: NetworkConfiguration
     ) throws(CheckpointError) {
-        shape = ExampleShape(pictureSide: network.resolution, channels: network.imageChannels)
+        shape = network.imageShape
         kept = source.indices(leaving: try latents?.leftOut() ?? [])
         let all = source.captions
         captions = kept.map { all[$0] }

@@ -23,7 +23,7 @@ package struct ShapeObservables: ExampleObservables {
     /// networks' numbers. `sample` has a few real examples.
     package init(_ network: NetworkConfiguration, decoding: Decoding? = nil, sample: [[Float]] = []) {
         let shape = network.exampleShape
-        let first = network.resolution * network.resolution * network.imageChannels - shape.count
+        let first = network.imageShape.count - shape.count
         (sizes, self.decoding, summary) = (
             shape.gridSizes, decoding, network.conditionArrays.map(ConditionSummary.init)
         )

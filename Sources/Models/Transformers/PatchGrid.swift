@@ -1,3 +1,5 @@
+import DMDFiles
+
 /// How an example is cut into the tokens of a transformer.
 ///
 /// A token writes one patch, and reads it with a margin of one value along each axis that is cut. So a single linear layer
@@ -17,13 +19,14 @@ struct PatchGrid {
     private static let usualTokenCount = 64
 
     init(_ configuration: NetworkConfiguration) {
-        let (side, channels) = (configuration.resolution, configuration.imageChannels)
+        let (image, channels) = (configuration.imageShape, configuration.imageChannels)
         let isPicture = configuration.arraySizes.isEmpty
-        sizes = isPicture ? [side, side, channels] : configuration.arraySizes
+        sizes = isPicture ? image.sizes : configuration.arraySizes
         periodicAxis = configuration.periodicAxis > 0 ? configuration.periodicAxis - 1 : nil
-        leadingCount = side * side * channels - sizes.reduce(1, *)
+        leadingCount = image.count - sizes.reduce(1, *)
         let chosen =
-            configuration.patch.isEmpty ? Self.usualPatch(isPicture ? [side, side] : sizes) : configuration.patch
+            configuration.patch.isEmpty
+            ? Self.usualPatch(isPicture ? image.sizes.dropLast() : sizes) : configuration.patch
         patch = chosen + (isPicture ? [channels] : [])
     }
 
@@ -101,7 +104,7 @@ extension NetworkConfiguration {
     }
 
     private func patchProblem(mostTokens: Int) -> String? {
-        let sizes = arraySizes.isEmpty ? [resolution, resolution] : arraySizes
+        let sizes = arraySizes.isEmpty ? [resolution, imageWidth] : arraySizes
         guard patch.isEmpty || patch.count == sizes.count && zip(patch, sizes).allSatisfy({ $0 <= $1 }) else {
             return "\(patch) is not a part of an example of \(sizes); give a size for each axis, or write []"
         }

@@ -64,7 +64,7 @@ extension RunConfiguration {
     /// Opens the captions that the student learns. Returns nil if they are those of the data.
     package func openPrompts() throws(DatasetError) -> PromptList? {
         distil.prompts.isEmpty
-            ? nil : try PromptList(path: distil.prompts, side: network.resolution, channels: network.imageChannels)
+            ? nil : try PromptList(path: distil.prompts, shape: network.imageShape)
     }
 }
 

@@ -45,7 +45,8 @@ package struct StageFactory {
         return ClassifierStage(
             configuration.classifier,
             classifier: ImageClassifier(
-                resolution: network.resolution, imageChannels: network.imageChannels, classes: network.classes),
+                resolution: network.resolution, width: network.imageWidth, imageChannels: network.imageChannels,
+                classes: network.classes),
             images: images, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
     }
 

@@ -129,9 +129,9 @@ extension ArrayTransform {
 
     /// For the export of a network of pictures: it leaves the pixels as they are, and its condition is the class, if there are any.
     package init(picturesOf network: NetworkConfiguration) {
-        let (side, classes) = (network.resolution, network.labelCount)
+        let classes = network.labelCount
         let labels = classes == 0 ? [] : [Field(name: "label", words: (0..<classes).map { "class \($0)" })]
-        (sizes, conditionWidths) = ([side, side, network.imageChannels], labels.map(\.width))
+        (sizes, conditionWidths) = (network.imageShape.sizes, labels.map(\.width))
         fields = Fields(values: [Field(name: "pixels from -1 to 1", sizes: sizes, kind: .float32)], conditions: labels)
         (scaling, cellPlaces, threshold, negligible, energyDependence) = (.linear, nil, nil, nil, nil)
         values = Spread(width: sizes.reduce(1, *), deviation: Float(network.sigmaData))

@@ -81,7 +81,10 @@ package struct DataSurvey {
         let levels = values.levels
         let cells = shown.compactMap { shown in
             (try? shown.picture.picture()).map {
-                (CentredSquare.scaled($0, side: Self.cell, channels: 3, levels: levels), shown.row)
+                (
+                    CentreCrop.scaled($0, to: ExampleShape(pictureSide: Self.cell, channels: 3), levels: levels),
+                    shown.row
+                )
             }
         }
         let heights = sizes.map { $0[0] }, widths = sizes.map { $0[1] }

@@ -2,11 +2,11 @@ import DMDDatasets
 import DMDFiles
 import Testing
 
-struct CentredSquareTests {
+struct CentreCropTests {
     /// The grey levels, 0...255, of a grey picture that was scaled; checks that the three channels are equal.
     private func scaled(_ samples: [UInt8], height: Int, width: Int, side: Int) -> [Float] {
         let picture = Picture(Raster(width: width, height: height, channels: 1, samples: samples))
-        let values = CentredSquare.scaled(picture, side: side, channels: 3, levels: PictureLevels())
+        let values = CentreCrop.scaled(picture, to: .init(pictureSide: side, channels: 3), levels: PictureLevels())
         #expect(values.count == side * side * 3)
         return stride(from: 0, to: values.count, by: 3).map { index in
             #expect(values[index] == values[index + 1] && values[index] == values[index + 2])
@@ -23,7 +23,8 @@ struct CentredSquareTests {
     func constant(side: Int) {
         let colour: [UInt8] = [0, 51, 255]
         let picture = Raster(width: 9, height: 7, channels: 3, samples: (0..<7 * 9).flatMap { _ in colour })
-        let values = CentredSquare.scaled(Picture(picture), side: side, channels: 3, levels: PictureLevels())
+        let values = CentreCrop.scaled(
+            Picture(picture), to: .init(pictureSide: side, channels: 3), levels: PictureLevels())
         #expect(values == (0..<side * side).flatMap { _ in [-1, -0.6, 1] as [Float] })
     }
 
@@ -34,6 +35,20 @@ struct CentredSquareTests {
         #expect(isClose(scaled(wide, height: 2, width: 5, side: 2), [2, 3, 7, 8]))
         // Of five rows, too.
         #expect(isClose(scaled(wide, height: 5, width: 2, side: 2), [3, 4, 5, 6]))
+    }
+
+    @Test("An oblong picture keeps as much as has its proportions")
+    func oblong() {
+        let picture = Picture(Raster(width: 6, height: 2, channels: 1, samples: (0..<12).map { 10 * $0 }))
+        func levels(height: Int, width: Int) -> [Float] {
+            CentreCrop.scaled(
+                picture, to: .init(pictureSide: height, width: width, channels: 1), levels: PictureLevels()
+            )
+            .map { ($0 + 1) * 127.5 }
+        }
+        #expect(isClose(levels(height: 2, width: 4), [10, 20, 30, 40, 70, 80, 90, 100]))
+        #expect(isClose(levels(height: 1, width: 3), [35, 55, 75]))
+        #expect(isClose(levels(height: 2, width: 1), [20, 80]))
     }
 
     @Test("A pixel of a smaller picture is the mean over its area, with half of a pixel at its border")
