@@ -62,4 +62,11 @@ package enum ConvolutionMethod: String, CaseIterable, Codable, Sendable {
             self = .leanWinograd
         }
     }
+
+    /// The method for weights that are transformed only once, where fewer tiles are enough. Nil if the usual one is as fast.
+    package init?(forFrozen shape: ConvolutionShape) {
+        guard let winograd = WinogradConvolution(shape), winograd.tileCount >= 8, min(shape.height, shape.width) > 2
+        else { return nil }
+        self = .winograd
+    }
 }

@@ -4,7 +4,7 @@ package import DMDTensors
 
 /// Somebody's frozen network or observables from an ONNX file. It takes examples, and each of its outputs is a layer of features:
 /// `[N]`, `[N, features]`, or `[N, features, places...]`.
-package final class FeatureGraph {
+package final class FeatureGraph: FrozenFeatures {
     package private(set) var layers: [FeatureLayer] = []
     private let graph: Graph
     /// A plan, and the holder of its packed constants, by the size of the batch. Nil if the graph does not take it.
@@ -64,19 +64,14 @@ package final class FeatureGraph {
         }
     }
 
-    /// For each layer, the features of examples `[N, ...]`, in the order of `[N, places, features]`.
-    package func callAsFunction(_ examples: Variable) -> [Variable] {
-        let (batch, width) = (examples.shape[0], examples.shape.countPerSample)
+    package func callAsFunction(_ examples: Variable, chances: [Int] = []) -> [Variable] {
+        let batch = examples.shape[0]
         if plans[batch] == nil {
             let builder = PlanBuilder(batch: batch)
             plans[batch] = .some(try? (Plan(builder, results: results(builder)), NetworkWeights(ParameterLayout())))
         }
         if case (let plan, let packed)?? = plans[batch] { return plan([examples], .frozen(packed)) }
         precondition(batch > 1, "FeatureGraph: no plan for the batch that was tried")
-        let halves = [0..<batch / 2, batch / 2..<batch].map { range in
-            let part = Selection(Array(range), of: batch, width: width)(reshape(examples, Shape(1, batch * width)))
-            return self(reshape(part, Shape(range.count, width))).map { reshape($0, Shape(1, 1, 1, $0.value.count)) }
-        }
-        return zip(halves[0], halves[1]).map(concatenate)
+        return zip(self(examples.samples(0..<batch / 2)), self(examples.samples(batch / 2..<batch))).map(joinSamples)
     }
 }

@@ -106,21 +106,12 @@ package final class ONNXNetwork: Sendable {
             return plan([x, known], weights).map { reshape($0, Shape(batch, $0.value.count / batch)) }
         }
         precondition(batch != knownBatch, "ONNXNetwork: no plan for the batch that was tried")
-        /// Rows beyond the last repeat it.
-        func rows(_ range: Range<Int>, of x: Variable) -> Variable {
-            let (count, width) = (x.shape[0], x.shape.countPerSample)
-            let selection = Selection(range.map { min($0, count - 1) }, of: count, width: width)
-            return reshape(selection(reshape(x, Shape(1, count * width))), Shape(range.count, width))
-        }
         func part(_ range: Range<Int>) -> [Variable] {
-            self(rows(range, of: x), known: rows(range, of: known), results, weights, fuses: fuses)
+            self(x.samples(range), known: known.samples(range), results, weights, fuses: fuses)
         }
-        if batch < knownBatch { return part(0..<knownBatch).map { rows(0..<batch, of: $0) } }
+        if batch < knownBatch { return part(0..<knownBatch).map { $0.samples(0..<batch) } }
         let half = max(1, batch / knownBatch / 2) * knownBatch
-        return zip(part(0..<half), part(half..<batch)).map { first, second in
-            let flat = [first, second].map { reshape($0, Shape(1, 1, 1, $0.value.count)) }
-            return reshape(concatenate(flat[0], flat[1]), Shape(batch, first.shape[1]))
-        }
+        return zip(part(0..<half), part(half..<batch)).map(joinSamples)
     }
 
     private func plan(_ request: Request) -> Plan? {

@@ -81,6 +81,8 @@ package struct ConvolutionArguments {
     /// The layer's own forms of the weight, and a number that changes whenever its values do.
     package let packed: PackedWeights
     package let version: Int
+    /// True if they never do, and there is memory for Winograd's form of them.
+    var isFrozen = false
 
     package init(
         weight: ConvolutionWeight, bias: Variable, stride: Int, padding: Int, endPadding: Int? = nil,
@@ -94,7 +96,9 @@ package struct ConvolutionArguments {
     /// The primitives for an image of this shape and type.
     fileprivate func plan(_ image: Shape, _ type: ElementType, result: ElementType) -> Convolution {
         precondition(weight.shape[1] == image[3], "convolution: input \(image), weight \(weight.shape)")
-        return Convolution.plan(shape(image, type, result), image: type, result: result)
+        let shape = shape(image, type, result)
+        return Convolution.plan(
+            shape, image: type, result: result, method: isFrozen ? ConvolutionMethod(forFrozen: shape) : nil)
     }
 
     private func shape(_ image: Shape, _ type: ElementType, _ result: ElementType) -> ConvolutionShape {

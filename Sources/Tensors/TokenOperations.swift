@@ -118,6 +118,21 @@ package struct Selection: Sendable {
     }
 }
 
+extension Variable {
+    /// Some of the samples, as `[range.count, numbers]`. Those beyond the last repeat it.
+    package func samples(_ range: Range<Int>) -> Variable {
+        let (count, width) = (shape[0], shape.countPerSample)
+        let selection = Selection(range.map { min($0, count - 1) }, of: count, width: width)
+        return reshape(selection(reshape(self, Shape(1, count * width))), Shape(range.count, width))
+    }
+}
+
+/// The samples of `a`, then those of `b`, as `[N, numbers]`.
+package func joinSamples(_ a: Variable, _ b: Variable) -> Variable {
+    func flat(_ x: Variable) -> Variable { reshape(x, Shape(1, 1, 1, x.value.count)) }
+    return reshape(concatenate(flat(a), flat(b)), Shape(a.shape[0] + b.shape[0], a.shape.countPerSample))
+}
+
 /// GELU, element by element, in the type of x.
 package func gelu(_ x: Variable, _ form: GELU) -> Variable {
     let y = Tensor(uninitialized: x.shape, x.value.elementType)

@@ -1,10 +1,11 @@
 import DMDDiffusion
 import DMDFiles
 import DMDModels
-import DMDPublished
 import DMDTensors
 import Foundation
 import Testing
+
+@testable import DMDPublished
 
 @Test("The ResNet that comes along has the features that PyTorch gets from the published weights")
 func resNetFeatures() throws {
@@ -21,11 +22,11 @@ func resNetFeatures() throws {
 
 @Test(
     "The gradient through the ResNet's features is that of finite differences",
-    arguments: [[1, 15, 20], [16, 16, 3], [5, 14, 14]])
+    arguments: [[1, 15, 20], [16, 16, 3], [5, 14, 14], [1, 47, 51]])
 func resNetGradient(sizes: [Int]) throws {
     let shape = ExampleShape(arraySizes: sizes)
     let x = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2, shape.count), step: 0, firstSample: 0)
-    let network = try ResNetFeatures(shape, decodedBy: Unchanged(), sample: [x.elements])
+    let network = try ResNetFeatures(shape, sample: x)
     let (tape, chances) = (Tape(), [7, 100])
     let input = tape.input(x)
     tape.backward(network(input, chances: chances).map { ($0, $0.value.copied()) })
@@ -42,6 +43,30 @@ func resNetGradient(sizes: [Int]) throws {
     #expect(shape.channelPlaces.allSatisfy { $0.contains { gradient[$0] != 0 || gradient[shape.count + $0] != 0 } })
 }
 
-private struct Unchanged: ExampleObservables {
-    func observe(_ example: [Float], numbers: [Float]) -> Observation { decoded(example) }
+@Test("The stem gives the results of the ResNet's own, also for a picture that it enlarges", arguments: [1, 2])
+func resNetStem(zoom: Int) throws {
+    let (network, side) = (try ResNet18(), 11)
+    let stem = ResNetStem(network, enlarges: zoom == 2)
+    let values = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(1, 3 * side * side), step: 0, firstSample: 0)
+    /// Black at the edges, where the two would otherwise see different margins.
+    func pixel(_ row: Int, _ column: Int, _ colour: Int) -> Float {
+        [row, column].allSatisfy { 1..<side - 1 ~= $0 } ? values.elements[3 * (row * side + column) + colour] : 0
+    }
+    func picture(_ range: Range<Int>, _ value: (Int, Int, Int) -> Float) -> Variable {
+        let numbers = range.flatMap { row in range.flatMap { column in (0..<3).map { value(row, column, $0) } } }
+        return Variable(Tensor(numbers, Shape(1, range.count, range.count, 3)))
+    }
+    func taps(_ place: Int) -> [(place: Int, share: Float)] {
+        if zoom == 1 { return [(place, 1)] }
+        let (nearest, towards): (Int, Int) = (place / 2, place.isMultiple(of: 2) ? -1 : 1)
+        return [(nearest, 0.75), (nearest + towards, 0.25)]
+    }
+    let enlarged = picture(0..<zoom * side) { row, column, colour in
+        var sum: Float = 0
+        for a in taps(row) { for b in taps(column) { sum += a.share * b.share * pixel(a.place, b.place, colour) } }
+        return sum
+    }
+    let (found, expected) = (stem(picture(-stem.margin..<side + stem.margin, pixel)), network.start(of: enlarged))
+    #expect(found.shape == expected.shape && found.shape[1] == stem.resultSide(side))
+    #expect(zip(found.value.elements, expected.value.elements).allSatisfy { abs($0 - $1) < 1e-4 })
 }

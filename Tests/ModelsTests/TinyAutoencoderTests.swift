@@ -76,6 +76,23 @@ import Testing
         Self.expectEqual(autoencoder.decode(normalized), try Self.tensor("taef2.decoded", in: numbers))
     }
 
+    @Test("The decoder's gradient is that of finite differences")
+    func gradient() throws {
+        let autoencoder = try TinyAutoencoder(Self.fixture("tiny-autoencoder"))
+        let latents = try Self.tensor("taef2.latents", in: Self.fixture("tiny-autoencoder-numbers"))
+        let tape = Tape()
+        let input = tape.input(latents)
+        let pictures = autoencoder.pictures(of: input)
+        tape.backward([(pictures, pictures.value.copied())])
+        let gradient = try #require(input.slot?.gradient).elements
+        let norm = gradient.reduce(0) { $0 + $1 * $1 }.squareRoot()
+        func halfSquares(after step: Float) -> Double {
+            let moved = Tensor(zip(latents.elements, gradient).map { $0 + step * $1 / norm }, latents.shape)
+            return autoencoder.decode(moved).elements.reduce(0) { $0 + Double($1 * $1) / 2 }
+        }
+        #expect(abs((halfSquares(after: 0.002) - halfSquares(after: -0.002)) / 0.004 / Double(norm) - 1) < 0.02)
+    }
+
     @Test(
         "A file that lacks a tensor is refused",
         arguments: [

@@ -29,6 +29,33 @@ struct CaptionRunTests {
         }.configuration
     }
 
+    @Test("Features of decoded latents change the student, and equally at one and two ranks")
+    func features() throws {
+        try writeCaptionedPictures(count: 20, to: data.folder)
+        let hashes = try [(ranks: 1, share: 3.0), (2, 3), (1, 6)].map { ranks, share in
+            try withExtendedLifetime(TemporaryRun()) { run in
+                var configuration = settings(in: run.folder)
+                (configuration.distil.featureShare, configuration.distil.featureExamples) = (share, 1)
+                (configuration.distil.regressionWeight, configuration.distil.studentUpdates) = (0, 4)
+                (configuration.distil.ratio, configuration.distil.batch, configuration.distil.microbatches) = (1, 4, 2)
+                return try runAllStages(configuration, ranks: ranks, upTo: .distil).last
+            }
+        }
+        #expect(hashes[0] == hashes[1] && hashes[0] != hashes[2])
+    }
+
+    @Test(
+        "A decoder that does not fit the run is refused",
+        arguments: [(0.0, 32, "leave it out"), (3, 4, "latents of 32 channels")])
+    func featureDecoder(share: Double, channels: Int, message: String) throws {
+        try writeCaptionedPictures(count: 2, to: data.folder)
+        var configuration = settings(in: data.folder + "/run")
+        (configuration.distil.featureShare, configuration.distil.featureDecoder) = (share, "taef2")
+        configuration.network.imageChannels = channels
+        let error = #expect(throws: ConfigurationError.self) { try configuration.readNamedFiles(continuesRun: false) }
+        #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
+    }
+
     @Test("One and two ranks make the same latents, pairs, weights and evaluation")
     func ranks() throws {
         try writeCaptionedPictures(count: 70, to: data.folder)

@@ -50,7 +50,7 @@ extension RunConfiguration {
         if teacher.model == nil { try AtomicFile.write(network.json, to: layout.network) }
         for (_, file, copy) in Self.copiedFiles {
             let (value, target) = (self[keyPath: file], layout.copy(copy))
-            let path = file == \.data.autoencoder ? (try? autoencoderPath(value)) ?? value : value
+            let path = copy.hasSuffix(".safetensors") ? (try? autoencoderPath(value)) ?? value : value
             guard Self.namesFile(value), !DurableFolder.isFolder(path), !path.isSame(as: target),
                 let content = file == \.distil.features
                     ? try? FeatureGraph(path: path).file : FileManager.default.contents(atPath: path).map([UInt8].init)

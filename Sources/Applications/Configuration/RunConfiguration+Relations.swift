@@ -80,7 +80,7 @@ extension RunConfiguration {
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
             ConfigurationRelation(
-                "distil.featureShare", ["distil.features", "data.source", "data.autoencoder", "data.transform"]
+                "distil.featureShare", ["distil.features", "data.source", "data.transform"]
             ) { $0.problemOfFeatures },
             ConfigurationRelation("distil.criticGanWeight", ["distil.ganWeight"]) {
                 ($0.distil.usesGAN || $0.distil.observableShare > 0) && $0.distil.criticGanWeight == 0

@@ -447,6 +447,10 @@ extension RunConfiguration: ConfigurationFile {
             "ONNX file of that frozen network, or of your own observables; empty = a ResNet-18, for pictures and maps",
             files: [], before: ""),
         ConfigurationKey(
+            "distil.featureDecoder", \.distil.featureDecoder, .any,
+            "for latents: a TAESD file or folder that turns them into pictures for that network; empty = data.autoencoder",
+            files: ["taef2"], before: ""),
+        ConfigurationKey(
             "distil.featureExamples", \.distil.featureExamples, .atLeast(1),
             "real examples whose features that loss computes, once", before: 4000),
         ConfigurationKey(
@@ -544,6 +548,7 @@ extension RunConfiguration {
             ("data.calorimeter", \.data.calorimeter, "calorimeter.xml"),
             ("data.autoencoder", \.data.autoencoder, "autoencoder.safetensors"),
             ("distil.features", \.distil.features, featuresCopy),
+            ("distil.featureDecoder", \.distil.featureDecoder, "feature-decoder.safetensors"),
         ]
     }
 

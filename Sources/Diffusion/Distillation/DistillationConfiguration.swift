@@ -155,6 +155,8 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     /// The ONNX file of the network whose features are matched. Empty: the ResNet that comes with the programs.
     package var features = ""
+    /// The tiny autoencoder that turns latents into pictures for it. Empty: that of the data.
+    package var featureDecoder = ""
     /// The real examples whose features are computed, in the first steps of the stage.
     package var featureExamples = 4000
 

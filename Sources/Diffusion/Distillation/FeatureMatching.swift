@@ -10,6 +10,22 @@ package protocol FrozenFeatures {
     func callAsFunction(_ examples: Variable, chances: [Int]) -> [Variable]
 }
 
+/// The features of examples as their owner knows them: without the run's transform, or as pictures in place of latents.
+package struct DecodedFeatures: FrozenFeatures {
+    private let features: any FrozenFeatures
+    private let decode: (Variable) -> Variable
+
+    package init(_ features: any FrozenFeatures, decode: @escaping (Variable) -> Variable) {
+        (self.features, self.decode) = (features, decode)
+    }
+
+    package var layers: [FeatureLayer] { features.layers }
+
+    package func callAsFunction(_ examples: Variable, chances: [Int]) -> [Variable] {
+        features(decode(examples), chances: chances)
+    }
+}
+
 /// One result of ``FrozenFeatures``: `width` numbers at each of some places of an example.
 package struct FeatureLayer: Sendable {
     let places: Int, width: Int
@@ -29,6 +45,9 @@ package struct FeatureLayer: Sendable {
 ///
 /// μ and Σ are running means, so a batch may be far smaller than a layer is wide. The real ones stop changing once they have seen
 /// `distil.featureExamples`. Each call of the student has its own.
+///
+/// A layer that describes a whole example gets its class and its numbers as further features. So the student also learns how the
+/// others depend on these.
 package final class FeatureMatching {
     /// The features of a microbatch: `[examples · places, width]` for each layer.
     package typealias Rows = [Tensor]
@@ -39,6 +58,8 @@ package final class FeatureMatching {
     private let network: any FrozenFeatures
     private let configuration: DistillationConfiguration
     private let seed: UInt64
+    /// The further features that a condition makes.
+    private let classes: Int, numberCount: Int
     /// A fit for each layer; and the same for each call.
     private let real: [NormalFit], generated: [[NormalFit]]
     /// What follows from the moments of a step, by the call.
@@ -53,11 +74,21 @@ package final class FeatureMatching {
     private static let mostRate: Float = 0.8
     /// A covariance spans at least so many independent rows for each feature.
     private static let rowsPerFeature: Float = 2
+    /// More classes or numbers than this are left out.
+    package static let mostConditions = 100
 
-    package init(_ network: any FrozenFeatures, _ configuration: DistillationConfiguration, seed: UInt64) {
+    package init(
+        _ network: any FrozenFeatures, _ configuration: DistillationConfiguration, classes: Int = 0,
+        numberCount: Int = 0, seed: UInt64
+    ) {
+        self.classes = 2...Self.mostConditions ~= classes ? classes : 0
+        self.numberCount = numberCount <= Self.mostConditions ? numberCount : 0
         var layout = ParameterLayout()
+        let further = self.classes + self.numberCount
         func fits(_ name: String) -> [NormalFit] {
-            network.layers.enumerated().map { NormalFit(&layout, "\(name).\($0)", width: $1.width) }
+            network.layers.enumerated().map {
+                NormalFit(&layout, "\(name).\($0)", width: $1.width + ($1.places == 1 ? further : 0))
+            }
         }
         (real, generated) = (fits("real"), configuration.studentSigmas.indices.map { fits("call\($0)") })
         (self.network, self.configuration, self.seed) = (network, configuration, seed)
@@ -68,16 +99,17 @@ package final class FeatureMatching {
     // MARK: - The student's loss
 
     /// The features of the student's images, the gradient at these images, and the symmetric KL divergence for each feature.
-    package func match(_ images: Tensor, call: Int, step: Int, firstSample: Int) -> (
+    package func match(_ images: Tensor, _ condition: Condition, call: Int, step: Int, firstSample: Int) -> (
         rows: Rows, slope: Tensor, divergence: Float
     ) {
         let (tape, pulls) = (Tape(), pulls(call: call, step: step))
         let copy = tape.input(images)
-        let features = features(of: copy, step: step, firstSample: firstSample)
+        let features = features(of: copy, condition, step: step, firstSample: firstSample)
         tape.backward(
-            zip(features, pulls).map { rows, pull in
+            features.indices.map { index in
+                let (rows, pull) = (features[index], pulls[index])
                 let slope = linear(rows.detached, weight: Variable(pull.matrix), bias: Variable(pull.offset))
-                return (rows, scale(slope, by: 1 / Float(rows.value.count)).value)
+                return (rows, scale(slope, by: 1 / Float(rows.shape[0] * network.layers[index].width)).value)
             })
         guard let slope = copy.slot?.gradient else {
             preconditionFailure("FeatureMatching: features without a gradient")
@@ -85,17 +117,25 @@ package final class FeatureMatching {
         return (features.map(\.value), slope, Float(pulls.map(\.divergence).reduce(0, +)) / Float(pulls.count))
     }
 
-    package func rows(of images: Tensor, step: Int, firstSample: Int) -> Rows {
-        features(of: Variable(images), step: step, firstSample: firstSample).map(\.value)
+    package func rows(of images: Tensor, _ condition: Condition, step: Int, firstSample: Int) -> Rows {
+        features(of: Variable(images), condition, step: step, firstSample: firstSample).map(\.value)
     }
 
-    private func features(of images: Variable, step: Int, firstSample: Int) -> [Variable] {
+    private func features(of images: Variable, _ condition: Condition, step: Int, firstSample: Int) -> [Variable] {
         let stream = RandomStream(seed: seed, purpose: .featureView)
         let chances = (0..<images.shape[0]).map {
             stream.integer(in: 0...1 << 24, step: step, sample: firstSample + $0)
         }
-        return zip(network(images, chances: chances), network.layers).map {
-            reshape($0, Shape(chances.count * $1.places, $1.width))
+        let further = zip(condition.labels, condition.numbers).flatMap { label, numbers in
+            (0..<classes).map { Float($0 == label ? 1 : 0) } + numbers.prefix(numberCount)
+        }
+        return zip(network(images, chances: chances), network.layers).map { features, layer in
+            let count = chances.count * layer.places
+            var rows = reshape(features, Shape(count, 1, 1, layer.width))
+            if layer.places == 1, !further.isEmpty {
+                rows = concatenate(rows, Variable(Tensor(further, Shape(count, 1, 1, classes + numberCount))))
+            }
+            return reshape(rows, Shape(count, rows.shape.channels))
         }
     }
 
@@ -111,14 +151,14 @@ package final class FeatureMatching {
 
     /// (Σ + λ)⁻¹. Nil as long as no real feature has varied.
     private func precision(of fit: NormalFit, layer: Int) -> [Double]? {
-        let variances = real[layer].variances(in: moments)
-        let mean = variances.reduce(0, +) / Double(fit.width)
+        let (variances, width) = (real[layer].variances(in: moments), network.layers[layer].width)
+        let mean = variances.prefix(width).reduce(0, +) / Double(width)
         guard mean > 0, !KernelCall.areTraced else { return nil }
         let hasOneUnit = network.layers[layer].hasOneUnit
         var covariance = fit.covariance(in: moments)
         for (index, variance) in variances.enumerated() {
             covariance[index * (fit.width + 1)] +=
-                Self.ridge * (hasOneUnit || variance == 0 ? mean : variance)
+                Self.ridge * (hasOneUnit && index < width || variance == 0 ? mean : variance)
         }
         return symmetricInverse(covariance, order: fit.width)
     }
@@ -151,23 +191,24 @@ package final class FeatureMatching {
 
     /// Writes to `change`, which has zeros, how this microbatch would move the moments. They move by the mean of this over the batch.
     package func propose(
-        _ change: Tensor, generated rows: Rows, call: Int, realImages: Tensor, step: Int, firstSample: Int
+        _ change: Tensor, generated rows: Rows, call: Int, realImages: Tensor, _ condition: Condition, step: Int,
+        firstSample: Int
     ) {
         // All steps count alike at first. The covariances begin at the second, because they need a mean.
         let even = (mean: 1 / Float(step + 1), covariance: step > 0 ? 1 / Float(step) : 0)
         if step < configuration.realFeatureSteps {
-            for (fit, rows) in zip(real, self.rows(of: realImages, step: step, firstSample: firstSample)) {
+            for (fit, rows) in zip(real, self.rows(of: realImages, condition, step: step, firstSample: firstSample)) {
                 fit.propose(change, of: moments, towards: rows, rates: even)
             }
         }
         // Only some microbatches speak for a call.
         let (parts, calls) = (configuration.microbatches, generated.count)
         let boost = Float(parts) / Float((parts + calls - 1) / calls)
-        for (index, layer) in network.layers.enumerated() {
+        for (index, (layer, fit)) in zip(network.layers, generated[call]).enumerated() {
             // Neighbouring places tell much the same.
             let independent = Float(configuration.batch) / boost * Float(layer.places).squareRoot()
-            let rate = min(Self.mostRate, independent / (Self.rowsPerFeature * Float(layer.width)))
-            generated[call][index].propose(
+            let rate = min(Self.mostRate, independent / (Self.rowsPerFeature * Float(fit.width)))
+            fit.propose(
                 change, of: moments, towards: rows[index],
                 rates: (boost * max(even.mean, Self.mostRate), step > 0 ? boost * max(even.covariance, rate) : 0))
         }

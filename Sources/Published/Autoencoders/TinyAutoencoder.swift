@@ -1,3 +1,4 @@
+import DMDDiffusion
 package import DMDFiles
 import DMDModels
 package import DMDTensors
@@ -62,7 +63,8 @@ package struct TinyAutoencoder {
         precondition(
             images.shape.rank == 4 && images.shape[1].isMultiple(of: Self.scale)
                 && images.shape[2].isMultiple(of: Self.scale), "TinyAutoencoder.encode: images \(images.shape)")
-        let latents = apply("encoder", encoder, to: Tensor(images.elements.map { ($0 + 1) / 2 }, images.shape))
+        let pixels = Tensor(images.elements.map { ($0 + 1) / 2 }, images.shape)
+        let latents = apply("encoder", encoder, to: Variable(pixels)).value
         guard let (mean, deviation) = statistics else { return latents }
         let values = latents.elements.enumerated().map { index, z in
             (z - mean[index % latentChannels]) / deviation[index % latentChannels] / 2
@@ -71,23 +73,34 @@ package struct TinyAutoencoder {
     }
 
     /// Images `[N, 8H, 8W, 3]` in -1...1 of latents `[N, H, W, C]` as `encode` gives them.
-    package func decode(_ latents: Tensor) -> Tensor {
+    package func decode(_ latents: Tensor) -> Tensor { pictures(of: Variable(latents)).value }
+
+    /// The same with a gradient.
+    package func pictures(of latents: Variable) -> Variable {
         precondition(
             latents.shape.rank == 4 && latents.shape[3] == latentChannels,
             "TinyAutoencoder.decode: latents \(latents.shape) for \(latentChannels) channels")
-        var values = latents.elements
-        if let (mean, deviation) = statistics {
-            for index in values.indices {
-                values[index] = values[index] * 2 * deviation[index % latentChannels] + mean[index % latentChannels]
-            }
+        let bounded = Observation.ofSamples(latents) { example, _ in boundedLatents(example) }
+        let images = apply("decoder", decoder, to: reshape(bounded, latents.shape))
+        let pixels = Observation.ofSamples(images) { values, _ in
+            Observation(values.map { min(max($0, 0), 1) * 2 - 1 }) { zip($0, values).map { 0...1 ~= $1 ? 2 * $0 : 0 } }
         }
-        // The decoder knows only latents between -3 and 3.
-        let images = apply("decoder", decoder, to: Tensor(values.map { 3 * tanh($0 / 3) }, latents.shape))
-        return Tensor(images.elements.map { min(max($0, 0), 1) * 2 - 1 }, images.shape)
+        return reshape(pixels, images.shape)
     }
 
-    private func apply(_ part: String, _ coder: Coder, to x: Tensor) -> Tensor {
-        BoundWeights.frozen(weights).compute(part, [Variable(x)]) { [Variable(coder($0[0].value, $1))] }[0].value
+    /// The decoder knows only latents between -3 and 3.
+    private func boundedLatents(_ example: [Float]) -> Observation {
+        let factors = example.indices.map { 2 * (statistics?.deviation[$0 % latentChannels] ?? 0.5) }
+        let units = example.indices.map {
+            tanh((example[$0] * factors[$0] + (statistics?.mean[$0 % latentChannels] ?? 0)) / 3)
+        }
+        return Observation(units.map { 3 * $0 }) { slopes in
+            slopes.indices.map { slopes[$0] * factors[$0] * (1 - units[$0] * units[$0]) }
+        }
+    }
+
+    private func apply(_ part: String, _ coder: Coder, to x: Variable) -> Variable {
+        BoundWeights.frozen(weights).compute(part, [x]) { [coder($0[0], $1)] }[0]
     }
 }
 
@@ -137,13 +150,13 @@ private struct Coder {
         }
     }
 
-    func callAsFunction(_ x: consuming Tensor, _ weights: BoundWeights) -> Tensor {
+    func callAsFunction(_ x: consuming Variable, _ weights: BoundWeights) -> Variable {
         for layer in layers {
             switch layer {
-            case .convolution(let convolution): x = convolution(Variable(x), weights).value
+            case .convolution(let convolution): x = convolution(x, weights)
             case .block(let block): x = block(x, weights)
             case .relu: x = relu(x)
-            case .doubling: x = resample(Variable(x), .up(.box)).value
+            case .doubling: x = resample(x, .up(.box))
             }
         }
         return x
@@ -178,14 +191,12 @@ private struct Block {
         self.convolutions = convolutions
     }
 
-    func callAsFunction(_ x: consuming Tensor, _ weights: BoundWeights) -> Tensor {
+    func callAsFunction(_ x: consuming Variable, _ weights: BoundWeights) -> Variable {
         if let branch {
-            let wide = branch.widening(Variable(copy x), weights)
-            let activated = relu(branch.normalization(wide, weights, activates: false).value)
-            x = branch.narrowing(Variable(activated), weights, adding: Variable(x)).value
+            let activated = relu(branch.normalization(branch.widening(x, weights), weights, activates: false))
+            x = branch.narrowing(activated, weights, adding: x)
         }
-        var y = relu(convolutions[0](Variable(copy x), weights).value)
-        y = relu(convolutions[1](Variable(y), weights).value)
-        return relu(convolutions[2](Variable(y), weights, adding: Variable(x)).value)
+        let y = relu(convolutions[1](relu(convolutions[0](x, weights)), weights))
+        return relu(convolutions[2](y, weights, adding: x))
     }
 }

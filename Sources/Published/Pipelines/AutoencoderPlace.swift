@@ -3,9 +3,13 @@ import DMDModels
 
 /// Opens one that comes with the programs, a file or folder of TAESD, or that of a model's folder.
 package func openAutoencoder(_ place: String) throws -> any Autoencoder {
+    try openTinyAutoencoder(place) ?? ModelFolder(path: autoencoderPath(place)).autoencoder()
+}
+
+/// The same, but nil for that of a model's folder.
+package func openTinyAutoencoder(_ place: String) throws -> TinyAutoencoder? {
     let path = try autoencoderPath(place)
-    return ModelFolder.exists(path)
-        ? try ModelFolder(path: path).autoencoder() : try TinyAutoencoder(SafetensorsFile(weights: path))
+    return ModelFolder.exists(path) ? nil : try TinyAutoencoder(SafetensorsFile(weights: path))
 }
 
 /// Identifies the weights of the same autoencoder.

@@ -17,8 +17,10 @@ package struct ResNet18 {
     private let stages: [[Block]]
     private let weights: NetworkWeights
 
+    /// One that `isInLoss` takes about 50 MB more, and is faster.
+    ///
     /// Throws: if the programs were installed without the weights. A dry run does not read them.
-    package init() throws(CheckpointError) {
+    package init(isInLoss: Bool = false) throws(CheckpointError) {
         var layout = ParameterLayout()
         func layer(_ name: String, _ inputs: Int, _ outputs: Int, kernel: Int = 3, stride: Int = 1) -> ConvolutionLayer
         {
@@ -37,7 +39,7 @@ package struct ResNet18 {
         weights =
             KernelCall.areTraced
             ? NetworkWeights(layout) : try NetworkWeights(layout, [SafetensorsFile(path: ShippedWeights.resnet18.path)])
-        weights.device = nil
+        (weights.device, weights.areTransformedOnce) = (nil, isInLoss)
     }
 
     /// After the stem and after each stage: the roots of each channel's mean over all places, and then those of its standard
@@ -45,22 +47,26 @@ package struct ResNet18 {
     ///
     /// Shapes: pictures `[N, H, W, 3]` of about unit variance, result `[N, featureCount]`.
     package func features(of pictures: Tensor) -> [Float] {
-        let outputs = maps(of: Variable(pictures)).map(\.value)
+        let start = start(of: Variable(pictures))
+        let outputs = ([start] + stages(after: start)).map(\.value)
         return (0..<pictures.shape[0]).flatMap { n in outputs.flatMap { Self.moments(of: $0.samples(n..<n + 1)) } }
     }
 
-    /// The results of the stem and of each stage. The first two have a quarter of the pictures' sides, and each later one half as much.
-    func maps(of pictures: Variable) -> [Variable] {
-        let weights = BoundWeights.frozen(weights)
-        var x = maxPooled(stem(pictures, weights))
-        var outputs = [x]
-        for stage in stages {
+    /// The result of the stem, with a quarter of the pictures' sides.
+    func start(of pictures: Variable) -> Variable { maxPooled(stem(pictures, .frozen(weights))) }
+
+    /// The stem's convolution: `[64, 3, 7, 7]`, with a stride of 2.
+    var stemWeights: (weight: [Float], bias: Tensor) { (weights[0].elements, weights[1]) }
+
+    /// The result of each stage, given that of the stem. The first has the same sides, and each later one half as much.
+    func stages(after stem: Variable) -> [Variable] {
+        var (x, weights) = (stem, BoundWeights.frozen(weights))
+        return stages.map { stage in
             for block in stage {
                 x = relu(block.second(relu(block.first(x, weights)), weights, adding: block.shortcut?(x, weights) ?? x))
             }
-            outputs.append(x)
+            return x
         }
-        return outputs
     }
 
     private static func moments(of picture: Tensor) -> [Float] {

@@ -60,7 +60,9 @@ package struct ConvolutionLayer: Sendable {
     }
 
     private func arguments(_ weights: BoundWeights) -> ConvolutionArguments {
-        arguments(weights.layerWeight(weight), order, bias: weights[bias])
+        var arguments = arguments(weights.layerWeight(weight), order, bias: weights[bias])
+        arguments.isFrozen = weights.weights.areTransformedOnce
+        return arguments
     }
 
     /// The arguments for a weight with this layer's kernel, stride and padding.

@@ -28,6 +28,8 @@ package final class NetworkWeights {
     private var packedByLayer: [Int: PackedWeights] = [:]
     /// True if each computation packs the weights again, and keeps nothing. Set it before the first one.
     package var savesMemory = false
+    /// True for a small network that is never trained. More of its convolutions then use Winograd's algorithm.
+    package var areTransformedOnce = false
     /// Where networks compute with these weights; nil for our own kernels.
     package var device = NetworkDevice.ofProcess
     /// What the device has compiled for these weights.

@@ -1,6 +1,7 @@
 package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
+package import DMDFiles
 import DMDModels
 package import DMDPublished
 
@@ -59,6 +60,19 @@ extension RunConfiguration {
     /// The autoencoder; nil if the networks learn the pictures themselves.
     package func loadAutoencoder() throws -> (any Autoencoder)? {
         data.autoencoder.isEmpty ? nil : try openAutoencoder(data.autoencoder)
+    }
+
+    /// What turns latents into pictures for `distil.features`. Nil without latents, or if their autoencoder is a large one.
+    package func loadFeatureDecoder() throws -> TinyAutoencoder? {
+        data.autoencoder.isEmpty
+            ? nil : try openTinyAutoencoder(distil.featureDecoder.isEmpty ? data.autoencoder : distil.featureDecoder)
+    }
+
+    /// The examples as `distil.features` gets them.
+    package var shapeForFeatures: ExampleShape {
+        guard !data.autoencoder.isEmpty else { return network.exampleShape }
+        let scale = TinyAutoencoder.scale
+        return ExampleShape(pictureSide: scale * network.resolution, width: scale * network.imageWidth, channels: 3)
     }
 
     /// Opens the captions that the student learns. Returns nil if they are those of the data.

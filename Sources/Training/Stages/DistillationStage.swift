@@ -68,7 +68,7 @@ package final class DistillationStage: TrainingStage {
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
-        regression: Regression? = nil, observables: RealObservables? = nil, features: (any FrozenFeatures)? = nil,
+        regression: Regression? = nil, observables: RealObservables? = nil, features: FeatureMatching? = nil,
         evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
@@ -106,7 +106,7 @@ package final class DistillationStage: TrainingStage {
         weights = .init(
             teacher: teacher.weights(beside: critic), student: student.weights,
             critic: critic.weights)
-        self.features = features.map { FeatureMatching($0, configuration, seed: seed) }
+        self.features = features
         let pair = [
             TrainedNetwork(
                 name: "student", optimizer: student,
@@ -128,7 +128,7 @@ package final class DistillationStage: TrainingStage {
         ]
         networks =
             pair
-            + (self.features.map { [TrainedNetwork(name: "features", statistics: $0.moments)] } ?? [])
+            + (features.map { [TrainedNetwork(name: "features", statistics: $0.moments)] } ?? [])
     }
 
     /// The student's updates so far.
@@ -184,10 +184,11 @@ package final class DistillationStage: TrainingStage {
         guard network == Self.moments, let features else {
             return trainCritic(turn, images: images, gradient: gradient)
         }
-        let rows = turn.featureRows ?? features.rows(of: images, step: index, firstSample: first)
+        let rows = turn.featureRows ?? features.rows(of: images, turn.draws.condition, step: index, firstSample: first)
         features.propose(
             gradient, generated: rows,
-            call: turn.draws.student.call, realImages: turn.draws.realImages, step: index, firstSample: first)
+            call: turn.draws.student.call, realImages: turn.draws.realImages, turn.draws.realCondition, step: index,
+            firstSample: first)
         func isFinite(_ x: Tensor) -> Bool { x.buffer.allSatisfy(\.isFinite) }
         // One such example would spoil the real moments for good. A student that is not finite is left to the checks of health.
         if hasRealImages, !configuration.features.isEmpty, index < configuration.realFeatureSteps, !isFinite(gradient),
@@ -206,7 +207,7 @@ package final class DistillationStage: TrainingStage {
         var metrics: [String: Float] = [:]
         let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
         { images in
-            let match = features?.match(images, call: call, step: turn.step, firstSample: firstSample)
+            let match = features?.match(images, draws.condition, call: call, step: turn.step, firstSample: firstSample)
             (turn.featureRows, metrics[Self.featureLoss]) = (match?.rows, match?.divergence)
             return match?.slope
         }

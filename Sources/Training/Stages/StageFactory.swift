@@ -68,7 +68,10 @@ package struct StageFactory {
             classes: configuration.network.classes, images: images, regression: regression,
             observables: configuration.distil.usesObservables || configuration.distil.keepsBest
                 ? try realObservables(images) : nil,
-            features: configuration.distil.featureShare > 0 ? try features(images) : nil,
+            features: configuration.distil.featureShare > 0
+                ? FeatureMatching(
+                    try features(images), configuration.distil, classes: configuration.network.labelCount,
+                    numberCount: configuration.network.numberCount, seed: studentSeed) : nil,
             evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
     }
 
@@ -92,16 +95,24 @@ package struct StageFactory {
     }
 
     private func features(_ images: TrainingImages) throws -> any FrozenFeatures {
+        let decoder = try configuration.loadFeatureDecoder()
         guard configuration.distil.features.isEmpty else {
-            return try OwnFeatures(
-                graph: FeatureGraph(path: configuration.distil.features),
-                decoding: kind.decodingToUnits(of: images.source))
+            let decoding = try kind.decodingToUnits(of: images.source)
+            return DecodedFeatures(try FeatureGraph(path: configuration.distil.features)) { examples in
+                if let decoding { return Observation.ofSamples(examples) { example, _ in decoding(example) } }
+                // Pictures get their channels first, as in PyTorch.
+                return reorderAxes(decoder?.pictures(of: examples) ?? examples, [2, 0, 1])
+            }
         }
-        let examples = try images.sample(mostValues: 1 << 20).batch.images
-        let sample = (0..<examples.shape[0]).map { examples.samples($0..<$0 + 1).elements }
-        return try ResNetFeatures(
-            configuration.network.exampleShape,
-            decodedBy: observables ?? kind.observables(of: images.source, sample: []), sample: sample)
+        let observables = observables ?? kind.observables(of: images.source, sample: [])
+        func decoded(_ examples: Variable) -> Variable {
+            decoder?.pictures(of: examples)
+                ?? Observation.ofSamples(examples) { example, _ in observables.decoded(example) }
+        }
+        let sample = try images.sample(mostValues: decoder == nil ? 1 << 20 : 1 << 16).batch.images
+        let values = (0..<sample.shape[0]).flatMap { decoded(Variable(sample.samples($0..<$0 + 1))).value.elements }
+        let network = try ResNetFeatures(configuration.shapeForFeatures, sample: Tensor(values, Shape(values.count)))
+        return DecodedFeatures(network, decode: decoded)
     }
 
     private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100
