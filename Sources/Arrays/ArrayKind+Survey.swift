@@ -29,6 +29,8 @@ extension ArrayKind {
             draft.set("full for tables; less for series and maps, and where many values are 0") {
                 $0.data.whitening = whitening(of: shape, shareOfZeros: shareOfZeros)
             }
+            // Maps of measured quantities gain nothing from the ResNet.
+            if Set(values).count <= 256 { draft.useFeatures(for: shape) }
         }
         return Survey(shape, count: examples.count)
     }

@@ -34,7 +34,7 @@ package enum Sizes {
             if let own = regime.network, own.type == data.backbone { return own.sized(data, size) }
             return switch data.backbone {
             case .mlp: mlp(data, size: size)
-            case .grid: grid(data, shape, size: size, mostOperations: mostOperations)
+            case .grid: grid(data, shape, size: size, mostOperations: mostOperations, isCoarse: regime.hasCoarseCells)
             case .dit: transformer(data, size: size)
             default: uNet(data, size: size)
             }
@@ -75,12 +75,16 @@ package enum Sizes {
 
     /// Patches are as small as a narrow first level can afford, because single numbers decide whether an edge is sharp and a plain
     /// is flat. Levels follow until a few cells see the whole example.
-    private static func grid(_ data: NetworkConfiguration, _ shape: ExampleShape, size: Int, mostOperations: Double)
+    private static func grid(
+        _ data: NetworkConfiguration, _ shape: ExampleShape, size: Int, mostOperations: Double, isCoarse: Bool
+    )
         -> NetworkConfiguration
     {
         var patch = zip(shape.sizes, shape.areChannels).map { $1 ? $0 : 1 }
         func cells() -> [Int] { zip(shape.sizes, patch).map { ($0 + $1 - 1) / $1 } }
-        let (mostCells, fewestNumbers) = (max(1024, Int(mostOperations / 3e4)), shape.gridSizes.count == 1 ? 8 : 1)
+        let (mostCells, fewestNumbers) = (
+            max(1024, Int(mostOperations / 3e4)) / (isCoarse ? 4 : 1), shape.gridSizes.count == 1 ? 8 : 1
+        )
         while cells().reduce(1, *) > mostCells || patch.reduce(1, *) < fewestNumbers && cells().reduce(1, *) > 16 {
             let longest = cells().max() ?? 1
             // Axes of about one length keep patches of one size.
@@ -101,7 +105,7 @@ package enum Sizes {
         network.patch = data.resolution == 1 ? patch : Array(patch.prefix(2))
         (network.channels, network.blocks) = (16 << max(0, (size - 3) / 2), size < 2 ? 1 : 2)
         // A single level is as wide as a coarsest one.
-        let narrow = 4 * cells().reduce(1, *) > mostCells ? [max(1, widths[0] / 2)] : []
+        let narrow = !isCoarse && 4 * cells().reduce(1, *) > mostCells ? [max(1, widths[0] / 2)] : []
         let others = levels - narrow.count
         network.channelMultipliers = narrow + (0..<others).map { widths[min(2, $0 + max(0, 3 - others))] }
         network.channelMultiplierEmbedding = widths[1]

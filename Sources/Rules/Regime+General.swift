@@ -37,8 +37,7 @@ extension Regime {
         Rule(\.teacher.learningRate, "lower for a large network") { $0.rate(\.teacher.learningRate).readable() },
         Rule(\.imitate.learningRate, "lower for a large network") { $0.rate(\.imitate.learningRate).readable() },
         Rule(\.distil.studentLearningRate, "lower for a large network, and for several calls") {
-            // Each of several calls learns from a part of the batch, and their errors add up.
-            ($0.rate(\.distil.studentLearningRate) / ($0.hasOneCall ? 1 : 2)).readable()
+            $0.usualStudentRate.readable()
         },
         Rule(\.distil.criticLearningRate, "lower for a large network") {
             $0.rate(\.distil.criticLearningRate).readable()
@@ -94,6 +93,9 @@ extension Choices {
 extension Choices {
     /// The rates of `distil.recipe: short` suit networks up to this size.
     private static let usualWeightCount = 2.5e5
+
+    /// Each of several calls learns from a part of the batch, and their errors add up.
+    var usualStudentRate: Double { rate(\.distil.studentLearningRate) / (hasOneCall ? 1 : 2) }
 
     fileprivate func rate(_ key: KeyPath<RunConfiguration, Double>) -> Double {
         draft.withPresets[keyPath: key] * min(1, cbrt(Self.usualWeightCount / Double(fingerprint.weightCount)))

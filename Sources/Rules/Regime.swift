@@ -24,6 +24,8 @@ package struct Regime: Sendable {
     package var network:
         (type: NetworkConfiguration.NetworkType, sized: @Sendable (NetworkConfiguration, Int) -> NetworkConfiguration)?
     package var ownWorkload: Workload?
+    /// True if a `grid` has a quarter of the cells, and more channels in each. That suits shapes better than single numbers.
+    package var hasCoarseCells = false
     /// A network with cheaper calls gets the batch of rows, because a smaller one would take less time than the optimiser.
     package var cheapCallOperations = 0.0
     /// The fraction of the training time. Only a student of one call needs long to learn detail.
@@ -47,6 +49,8 @@ package struct Regime: Sendable {
 extension Regime {
     /// The column of a run with this kind of data.
     package init(of kind: any DataKind) {
-        self = kind.configuration.network.isForeign ? .foreignTeacher : (kind as? any KindWithRules)?.regime ?? .general
+        let run = kind.configuration
+        let usual: Self = run.distil.featureShare > 0 && run.distil.features.isEmpty ? .features : .general
+        self = run.network.isForeign ? .foreignTeacher : (kind as? any KindWithRules)?.regime ?? usual
     }
 }

@@ -29,9 +29,14 @@ struct RecipeChoiceTests {
         }
         try DurableFolder.create(files.folder)
         try writeArrays(to: path, [("", [count] + sizes, numbers)])
-        let recipe = try Recipe(
-            source: path, minutes: 1, calls: 1, overrides: overrides + ["launch.memoryGiB=\(memoryGiB)"], cores: cores
-        ) { _, _, _ in
+        return try chosen(for: path, cores: cores, overrides + ["launch.memoryGiB=\(memoryGiB)"])
+    }
+
+    private func chosen(for path: String, minutes: Double = 1, cores: Int = 2, _ overrides: [String] = []) throws
+        -> RunConfiguration
+    {
+        let recipe = try Recipe(source: path, minutes: minutes, calls: 1, overrides: overrides, cores: cores) {
+            _, _, _ in
             var pace = Pace()
             (pace.teacher, pace.imitate, pace.distil, pace.call) = (0.01, 0.01, 0.1, 1e-4)
             return pace
@@ -57,6 +62,62 @@ struct RecipeChoiceTests {
         ])
     func misfit(override: String) {
         #expect { try chosen([300], override) } throws: { "\($0)".contains(override.prefix { $0 != "=" }) }
+    }
+
+    /// Ten photographs with these heights and widths, in turn.
+    struct Album: Sendable {
+        let sizes: [[Int]]
+        var minutes = 10.0
+        var overrides: [String] = []
+    }
+
+    @Test(
+        "Photographs keep their proportions if these agree, and get more pixels with more time",
+        arguments: [
+            (Album(sizes: [[90, 120]]), [28, 37]), (Album(sizes: [[120, 90], [120, 80]]), [37, 28]),
+            (Album(sizes: [[90, 120], [120, 90]]), [32, 32]), (Album(sizes: [[12, 20]]), [12, 20]),
+            (Album(sizes: [[90, 90]], minutes: 60), [64, 64]), (Album(sizes: [[90, 120]], minutes: 60), [56, 75]),
+            (Album(sizes: [[90, 120]], overrides: ["data.resolution=24"]), [24, 24]),
+            (Album(sizes: [[90, 120]], overrides: ["network.type=adm"]), [32, 32]),
+        ])
+    func pictureSize(album: Album, expected: [Int]) throws {
+        #expect(try chosen(for: album).network.imageShape.sizes == expected + [1])
+    }
+
+    @Test(
+        "The ResNet leads for pictures that are large enough, unless the user wants none",
+        arguments: [
+            (Album(sizes: [[32, 32]]), true), (Album(sizes: [[16, 40]]), false),
+            (Album(sizes: [[32, 32]], overrides: ["distil.featureShare=0"]), false),
+        ])
+    func featuresOfPictures(album: Album, lead: Bool) throws {
+        let run = try chosen(for: album)
+        #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN != lead)
+        #expect(run.network.patch == (lead ? [2, 2] : [1, 1]) && (run.distil.studentLearningRate > 1e-3) == lead)
+    }
+
+    @Test(
+        "An array of few grey levels counts as pictures, and one of measured values does not", arguments: [200, 5000])
+    func featuresOfArrays(levels: Int) throws {
+        let path = files.folder + "/data.npy"
+        func numbers(_ rows: Range<Int>) -> [Float] {
+            (rows.lowerBound * 784..<rows.upperBound * 784).map { Float($0 * 7919 % levels) }
+        }
+        try DurableFolder.create(files.folder)
+        try writeArrays(to: path, [("", [40, 28, 28], numbers)])
+        #expect(try (chosen(for: path).distil.featureShare > 0) == (levels == 200))
+    }
+
+    private func chosen(for album: Album) throws -> RunConfiguration {
+        try DurableFolder.create(files.folder)
+        for number in 0..<10 {
+            let size = album.sizes[number % album.sizes.count]
+            let samples = (0..<size[0] * size[1]).map { UInt8(($0 / size[1] + 20 * number) % 256) }
+            try AtomicFile.write(
+                PNGFile.encode(Raster(width: size[1], height: size[0], channels: 1, samples: samples)),
+                to: "\(files.folder)/\(number).png")
+        }
+        return try chosen(for: files.folder, minutes: album.minutes, album.overrides)
     }
 
     @Test("The file says why a key has its value")

@@ -37,7 +37,39 @@ extension PictureKind {
                 "scales pictures of about \(usual) pixels down to \(size); more minutes or cores, or --set data.resolution "
                     + "and data.width, give larger ones")
         }
-        return Survey(network.exampleShape, count: survey.pictures.count)
+        draft.useFeatures(for: draft.run.network.exampleShape)
+        return Survey(draft.run.network.exampleShape, count: survey.pictures.count)
+    }
+}
+
+/// In pixels.
+struct PictureSize: Equatable, CustomStringConvertible {
+    let height: Int, width: Int
+
+    var description: String { "\(NumberText.count(height)) x \(NumberText.count(width))" }
+    private var proportion: Double { Double(width) / Double(height) }
+    private var shorterSide: Int { min(height, width) }
+}
+
+extension PictureSize {
+    /// Proportions agree if so many of them are within this factor of their median. That of 4 : 3 and 3 : 2 is 1.125.
+    private static let agreeingShare = 0.8, agreeingFactor = 1.15
+
+    /// The median size of those that agree in their proportions, or else the median of their central squares.
+    init(usualAmong sizes: [Self], mayBeOblong: Bool) {
+        func median(_ sizes: [Self], by value: (Self) -> Double) -> Self {
+            sizes.sorted { value($0) < value($1) }[sizes.count / 2]
+        }
+        let proportion = median(sizes, by: \.proportion).proportion
+        let agreeing = sizes.filter { abs(log($0.proportion / proportion)) <= log(Self.agreeingFactor) }
+        let side = median(sizes) { Double($0.shorterSide) }.shorterSide
+        let agree = Double(agreeing.count) >= Self.agreeingShare * Double(sizes.count)
+        self.init(shorterSide: side, proportion: mayBeOblong && agree && side > 1 ? proportion : 1)
+    }
+
+    private init(shorterSide side: Int, proportion: Double) {
+        let longer = Int((Double(side) * max(proportion, 1 / proportion)).rounded())
+        (height, width) = proportion < 1 ? (longer, side) : (side, longer)
     }
 
     /// With as many pixels as 32 x 32 in ten minutes on two cores, and twice the sides in each sixfold time. Nothing is enlarged.
