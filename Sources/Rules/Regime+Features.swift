@@ -29,17 +29,19 @@ extension Regime {
         $0.hasCoarseCells = true
     }
 
-    /// The share of the features for networks up to this size. Below the least one, the critic must keep up with the student.
-    fileprivate static let leadingShare = 100.0, usualWeightCount = 1e6, leastLeadingShare = 30.0
+    /// The share of the features for networks up to this size.
+    fileprivate static let leadingShare = 100.0, usualWeightCount = 1e6
+    /// With a lower share, the student must learn so slowly that the critic keeps up with it.
+    private static let leastLeadingShare = 30.0
     private static let featuresLead = "the features of the ResNet lead"
 }
 
 extension Draft {
-    /// In smaller pictures the ResNet finds little.
+    /// The smallest pictures with a measured gain have 28 pixels a side.
     private static let leastSide = 24
 
-    /// Turns on the ResNet's features for pictures of this shape, if they can lead. They cannot if the teacher is given, and may
-    /// know more than they do, or if they do not see the conditions. On a GPU, the run would wait for them.
+    /// Turns on the ResNet's features for pictures of this shape, where they can lead. A given teacher may know more than the ResNet,
+    /// which also cannot hold the student to captions or to many conditions. A GPU would have to wait for it.
     package mutating func useFeatures(for shape: ExampleShape) {
         let network = run.network
         guard shape.gridSizes.count == 2, shape.gridSizes.allSatisfy({ $0 >= Self.leastSide }), !run.teacher.isGiven,

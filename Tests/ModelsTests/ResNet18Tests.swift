@@ -27,7 +27,7 @@ func resNetGradient(sizes: [Int]) throws {
     let shape = ExampleShape(arraySizes: sizes)
     let x = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(2, shape.count), step: 0, firstSample: 0)
     let network = try ResNetFeatures(shape, sample: x)
-    let (tape, chances) = (Tape(), [7, 100])
+    let (tape, chances) = (Tape(), [7, 40])
     let input = tape.input(x)
     tape.backward(network(input, chances: chances).map { ($0, $0.value.copied()) })
     let gradient = try #require(input.slot?.gradient).elements
