@@ -35,6 +35,16 @@ struct FeatureRunTests {
         #expect(hashes[0]?.contains("distil") == true && Set(hashes).count == 1, "\(hashes)")
     }
 
+    @Test("Health does not go by the teacher's error where the features lead", arguments: [3.0, 100])
+    func teacherError(share: Double) throws {
+        let run = TemporaryRun()
+        var configuration = digits(run)
+        configuration.distil.featureShare = share
+        let factory = StageFactory(configuration)
+        let stage = try factory.distillation(of: NetworkWeights(factory.denoiser.layout), configuration.kind.open())
+        #expect(stage.networks[0].metricNames.contains(StudentMetric.teacherError.rawValue) == (share == 3))
+    }
+
     /// A table of energies over six decades and of temperatures, whose features are what `operation` makes of a row.
     private func table(_ run: TemporaryRun, _ operation: String = "Log", width: Int = 2, _ overrides: [String] = [])
         throws -> RunConfiguration

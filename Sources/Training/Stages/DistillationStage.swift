@@ -89,9 +89,13 @@ package final class DistillationStage: TrainingStage {
         optimizer.beta2 = Float(configuration.beta2)
         optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
+        // Where features lead, the student leaves its teacher behind. The checks of health would take the teacher's growing error
+        // for a collapse.
+        let followsTeacher = configuration.featureShare < 10 || configuration.ratio == .automatic
+        let errors: [StudentMetric] = followsTeacher ? [.criticError, .teacherError] : []
         observed =
             [.brightness, .dataBrightness, .brightnessSquare, .dataBrightnessSquare, .contrast, .dataContrast]
-            + (configuration.matchingWeight > 0 ? [.criticError, .teacherError, .matchingGradient] : [])
+            + (configuration.matchingWeight > 0 ? errors + [.matchingGradient] : [])
             + (configuration.usesGAN ? [.ganGradient] : [])
         var owner = owner
         // The critic is pulled on every rank, so all need the exact weights of both networks.
