@@ -78,6 +78,9 @@ struct ImageSizeTests {
         let evaluation = try Data(contentsOf: URL(filePath: run.layout.evaluation))
         let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluation)
         #expect(result.student.frechetDistance?.isFinite == true)
+
+        configuration.network.imageChannels = 4
+        #expect(throws: (any Error).self) { try configuration.kind.open() }
     }
 
     @Test("Before a network has trained, a run may go on with another size, and makes the small pictures again")

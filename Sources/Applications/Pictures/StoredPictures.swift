@@ -15,7 +15,10 @@ struct StoredPictures: ExampleSource {
 
     init(_ survey: PictureSurvey, _ configuration: RunConfiguration) {
         (pictures, captions, labels) = (survey.pictures, survey.captions, survey.labels)
-        (classCount, self.survey, shape) = (survey.classCount, survey, configuration.pictureShape)
+        (classCount, self.survey) = (survey.classCount, survey)
+        // Files are grey or in colour, whatever the configuration asks for.
+        let wanted = configuration.pictureShape.sizes
+        shape = ExampleShape(pictureSide: wanted[0], width: wanted[1], channels: wanted[2] == 1 ? 1 : 3)
         scale = PictureScale(configuration, survey.pictures)
     }
 
