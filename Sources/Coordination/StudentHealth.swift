@@ -109,10 +109,12 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         let (within, brightness) = (mean(.dataContrast) ?? 0, mean(.dataBrightness) ?? 0)
         let between = max(0, (mean(.dataBrightnessSquare) ?? 0) - brightness * brightness).squareRoot()
         let contrast = max(within, between > 2 * within ? between : 0, 1e-6)
-        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / contrast
+        // In a smaller unit than the spread, two batches of real pictures could look like a collapse.
+        let unit = max(contrast, between)
+        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / unit
         brightnessDistance =
             updates.map { abs(($0[.brightness] ?? 0) - ($0[.dataBrightness] ?? 0)) }.reduce(0, +)
-            / Double(updates.count) / contrast
+            / Double(updates.count) / unit
         teacherError = mean(.teacherError)
         contrastRatio = ((mean(.contrast) ?? 0) + (contrast - within)) / contrast
         criticLag = CriticLag.of(updates)

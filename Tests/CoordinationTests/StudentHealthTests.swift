@@ -39,6 +39,19 @@ import Testing
         #expect(self.health(sound + (120..<128).map { rows($0, brightness: 0.6) })?.grade == .collapsed)
     }
 
+    @Test("Chance is no collapse where pictures differ almost twice as much from each other as within themselves")
+    func unevenLight() {
+        let rows = (0..<120).map { step in
+            let values: [(StudentMetric, Double)] = [
+                (.brightness, step.isMultiple(of: 2) ? 0.1 : -0.1), (.dataBrightness, 0),
+                (.dataBrightnessSquare, 0.057),
+                (.contrast, 0.125), (.dataContrast, 0.125),
+            ]
+            return values.map { MetricRow(stage: "distil", step: step, name: $0.0.rawValue, value: $0.1) }
+        }
+        #expect(health(rows)?.grade == .healthy)
+    }
+
     @Test(
         "A collapse is recognised after eight updates, and a single bad update is already unhealthy",
         arguments: [
