@@ -11,7 +11,7 @@ package struct PreparedArrays: ExampleSource {
     let transform: ArrayTransform
     /// The deviation of each number.
     let sigmaData: Float
-    package var standardisedDeviation: Float? { if case .unchanged = transform.scaling { nil } else { sigmaData } }
+    package var standardisedDeviation: Float? { transform.standardises ? sigmaData : nil }
     /// The places of the examples in the files; nil for all.
     private let members: Subset?
 

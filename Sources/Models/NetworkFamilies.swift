@@ -98,10 +98,7 @@ extension NetworkConfiguration {
         {
             return [NetworkFault("network.studentRange", "must be [least, most], between -3e38 and 3e38")]
         }
-        let ownStart = [
-            ("directStudent", directStudent), ("studentRange", !studentRange.isEmpty),
-            ("startWaves", !startWaves.isEmpty),
-        ]
+        let ownStart = [("directStudent", directStudent), ("startWaves", !startWaves.isEmpty)]
         if !isForeign, let (key, _) = ownStart.first(where: \.1) {
             return [NetworkFault("network.\(key)", "is for an ONNX file or a UNet2DModel; leave it out")]
         }

@@ -153,6 +153,32 @@ extension ProgramTests {
             #expect(sandbox.liveProcesses.isEmpty)
         }
 
+        @Test("With feature matching, one and four ranks end with the same weights, though one of the four is killed")
+        func killedRankWithFeatures() async throws {
+            let sandbox = try Sandbox()
+            func start(ranks: Int) throws -> StartedProgram {
+                let settings = [
+                    "run.folder=\(sandbox.folder)/\(ranks)", "launch.ranks=\(ranks)", "teacher.steps=4",
+                    "teacher.microbatches=4", "classifier.microbatches=4", "distil.microbatches=4",
+                    "distil.featureShare=10", "distil.featureExamples=160", "network.studentRange=[-1, 1]",
+                ]
+                return try sandbox.start(
+                    "dmd2",
+                    ["run", sandbox.configuration, "--until", "distil", "--print-weights-hash"]
+                        + settings.flatMap { ["--set", $0] })
+            }
+            let reference = try await sandbox.finish(start(ranks: 1))
+            #expect(
+                reference.exitCode == 0 && reference.weights.last?.contains("distil") == true, "\(reference.errors)")
+
+            // The real moments are not yet final at this step.
+            let (disturbed, live) = (try start(ranks: 4), LiveRun(folder: "\(sandbox.folder)/4"))
+            #expect(kill(try #require(try await live.reach("distil", step: 7).ranks.last).pid, SIGKILL) == 0)
+            let outcome = try await sandbox.finish(disturbed)
+            #expect(outcome.exitCode == 0 && outcome.weights == reference.weights, "\(outcome.errors)")
+            #expect(try live.journal().launches().count == 2)
+        }
+
         @Test(
             "On a device, one and four ranks end with the same weights, and a killed rank does not change them",
             .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"))

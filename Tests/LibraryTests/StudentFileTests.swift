@@ -41,6 +41,7 @@ import Testing
         (network.classes, network.conditional, network.numberCount) = (1, false, conditionCount)
         (network.channels, network.channelMultipliers, network.blocks) = (24, [1], 1)
         network.attentionResolutions = []
+        if kind == .pixels { network.studentRange = [-0.6, 0.8] }
         if isTransformer {
             (network.backbone, network.channels, network.arraySizes, network.patch) = (.dit, 64, [4, 6], [1, 2])
             (network.periodicAxis, network.prediction, network.noiseSchedule) = (2, .flow, .flow)

@@ -63,7 +63,7 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
             "how values are transformed for training: according to each column's type (auto), standardised "
-                + "(linear), or by their logarithm (log). Showers can become energy fractions per layer (shares), the "
+                + "(linear), by their logarithm (log), or all by one scale from black to white (pixels). Showers can become energy fractions per layer (shares), the "
                 + "same standardised at each incident energy (sharesByEnergy), or normally distributed through the "
                 + "quantiles of total, layers and cells (quantiles). An ONNX teacher uses none"),
         ConfigurationKey(
@@ -160,8 +160,8 @@ extension RunConfiguration: ConfigurationFile {
             binding: .stage(.imitate), before: false),
         ConfigurationKey(
             "network.studentRange", \.network.studentRange, .any,
-            "for an ONNX teacher or a UNet2DModel: the range [minimum, maximum] to which the student's output is clipped after "
-                + "each network call, also in training; empty = no clipping",
+            "the range [minimum, maximum] to which the student's output is clipped after each network call, also in training; "
+                + "in the networks' numbers, which are -1 to 1 for pictures; empty = no clipping",
             binding: .stage(.imitate), before: []),
         ConfigurationKey(
             "network.startWaves", \.network.startWaves, .any,

@@ -92,10 +92,12 @@ extension ArrayTransform {
         } else {
             let shape = ExampleShape(arraySizes: sizes)
             let isRow = fields.values.count > 1 && sizes.count == 1 || shape.gridSizes.isEmpty
-            let curves = try ColumnCurves(
-                kind, isRow: isRow,
-                sample: sample.map { ordered($0.values) }, count: count ?? sample.count
-            ) { try survey(needsValues: true, visit: $0) }
+            let examples = sample.map { ordered($0.values) }
+            func visitAll(_ visit: ([Double]) -> Void) throws { try survey(needsValues: true, visit: visit) }
+            let curves =
+                try kind == .pixels
+                ? ColumnCurves(pixelsLike: examples, all: visitAll)
+                : ColumnCurves(kind, isRow: isRow, sample: examples, count: count ?? sample.count, all: visitAll)
             (scaling, values) = (.columns(curves), Spread(width: curves.width))
             (threshold, negligible, energyDependence) = (nil, nil, nil)
             if strength > 0 {

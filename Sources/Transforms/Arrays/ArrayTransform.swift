@@ -24,7 +24,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 
     /// How a configuration names the scaling.
     package enum Kind: String, Sendable, CaseIterable {
-        case auto, linear, log, shares, sharesByEnergy, quantiles
+        case auto, linear, log, pixels, shares, sharesByEnergy, quantiles
         case unchanged = "none"
 
         /// True if the networks learn how a detector's parts share the energy of a particle.
@@ -113,6 +113,15 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// What unchanged values are clipped to; nil for other transforms.
     package var bounds: (least: Float, most: Float)? {
         if case .unchanged(let levels) = scaling { (levels.least, levels.most) } else { nil }
+    }
+
+    /// True if each number that a network learns has the mean 0 and the deviation `sigmaData`.
+    package var standardises: Bool {
+        switch scaling {
+        case .columns(let curves): !curves.arePixels
+        case .unchanged: false
+        case .shares, .quantiles, .linear, .logarithm: true
+        }
     }
 
     /// The width for values of such sizes, before the transform is known.
@@ -213,8 +222,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 // MARK: - From the data to a network
 
 extension ArrayTransform {
-    /// The example with this `number` as the network learns it: each number has a mean of 0 and the standard deviation
-    /// `sigmaData`.
+    /// The example with this `number` as the network learns it.
     package func encoded(_ example: [Double], conditions: [Double], number: Int = 0, sigmaData: Float) -> [Float] {
         let numbers = unwhitened(example, conditions: conditions, number: number, sigmaData: sigmaData)
         return whitening?.whitened(numbers) ?? numbers

@@ -55,6 +55,30 @@ extension ColumnCurves {
         }
         (self.columns, self.segments) = (Packed(columns), Packed(segments))
     }
+
+    /// One straight line for all numbers, from the least value of `all` examples to the greatest. So a shape has the same numbers
+    /// wherever it lies.
+    init(pixelsLike sample: [[Double]], all: (_ visit: ([Double]) -> Void) throws -> Void) rethrows {
+        let width = sample[0].count
+        let scale = ColumnScale(sorted: sample.prefix(max(1, (1 << 18) / width)).joined().sorted())
+        var survey = Survey(scale: scale, ranks: [])
+        try all { example in for value in example { survey.add(value) } }
+        let (white, stepsPerUnit) = (ArrayTransform.whiteInSigmaData, survey.rounding.stepsPerUnit)
+        let line = Segment(start: -white, end: white, low: survey.least, high: survey.most)
+        segments = Packed(Array(repeating: line, count: width))
+        columns = Packed(
+            (0..<Int32(width)).map { Column(first: $0, last: $0, stepsPerUnit: stepsPerUnit, floor: 0, scale: scale) })
+    }
+
+    var arePixels: Bool {
+        let white = ArrayTransform.whiteInSigmaData
+        return segments.numbers.allSatisfy { $0.start == -white && $0.end == white }
+    }
+}
+
+extension ArrayTransform {
+    /// The number that a network learns for the greatest of ``Kind/pixels``. With the usual `sigmaData`, it is 1, as in pictures.
+    package static let whiteInSigmaData = 2.0
 }
 
 private typealias Segment = ColumnCurves.Segment
@@ -171,7 +195,7 @@ private struct Survey {
     private(set) var rounding = Rounding()
     /// The values that no segment of `ranks` has.
     private var uncovered: Set<Double> = []
-    private var least = Double.infinity, most = -Double.infinity
+    private(set) var least = Double.infinity, most = -Double.infinity
     /// The values next to 0.
     private var leastPositive = Double.infinity, mostNegative = -Double.infinity
     private var zeroCount = 0

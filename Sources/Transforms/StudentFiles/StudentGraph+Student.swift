@@ -56,7 +56,7 @@ extension StudentGraph {
         output = values
     }
 
-    /// The numbers that the transform turns into an example. Our own networks start from white noise, and are not clipped.
+    /// The numbers that the transform turns into an example. Our own networks start from white noise.
     private func numbers(
         _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
         _ conditions: GraphValue, _ allNoise: (_ call: Int) -> GraphValue
@@ -76,7 +76,9 @@ extension StudentGraph {
             return mlp?.output(input, noiseLevel: level, conditions: known, weights)
                 ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
         }
-        let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output, clipped: { $1 })
+        let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output) { _, examples in
+            denoiser.studentRange.map { examples.atLeast($0.lowerBound).atMost($0.upperBound) } ?? examples
+        }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
     }
