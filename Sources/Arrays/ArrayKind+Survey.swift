@@ -1,4 +1,5 @@
 import DMDDatasets
+import DMDDiffusion
 package import DMDFiles
 package import DMDModels
 package import DMDRules
@@ -30,9 +31,27 @@ extension ArrayKind {
                 $0.data.whitening = whitening(of: shape, shareOfZeros: shareOfZeros)
             }
             // Maps of measured quantities gain nothing from the ResNet.
-            if Set(values).count <= 256 { draft.useFeatures(for: shape) }
+            if Set(values).count <= 256 { draft.useFeatures(for: shape, count: examples.count) }
+            if draft.run.distil.readsResNet, haveContrast(values, width: shape.count) {
+                draft.set("as pictures are learnt") { $0.data.transform = .pixels }
+                if draft.run.data.transform == .pixels {
+                    draft.set("as pictures are learnt") { $0.data.whitening = 0 }
+                }
+            }
         }
         return Survey(shape, count: examples.count)
+    }
+
+    /// True if the standard deviation within an example is an eighth of the data's range or more, on average. Fainter shapes need
+    /// the whitening, and rare hits their own scale.
+    private static func haveContrast(_ values: [Float], width: Int) -> Bool {
+        guard let least = values.min(), let most = values.max(), least < most else { return false }
+        let deviations = stride(from: 0, to: values.count, by: width).map { first in
+            let own = values[first..<first + width].map(Double.init)
+            let mean = own.reduce(0, +) / Double(width)
+            return (own.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(width)).squareRoot()
+        }
+        return deviations.reduce(0, +) / Double(deviations.count) >= (Double(most) - Double(least)) / 8
     }
 
     private static func chooseValues(_ draft: inout Draft) throws {

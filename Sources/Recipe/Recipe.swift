@@ -82,7 +82,9 @@ package struct Recipe {
 
         let survey = try survey(source)
         let (shape, count) = (survey.shape, survey.count)
-        if try !takeTeachersNetwork() {
+        let hasNetwork = try takeTeachersNetwork()
+        if run.kind.valuesAreBounded { draft.useFeatures(for: run.network.exampleShape, count: count) }
+        if !hasNetwork {
             draft.set("the largest network for this time and so many examples") { [budget, type = draft.givenType] in
                 $0.network = Sizes.network($0.network, type: type, shape, count: count, budget, Regime(of: $0.kind))
             }

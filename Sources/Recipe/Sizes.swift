@@ -234,7 +234,7 @@ package enum Sizes {
         func set(_ stage: RunStage, _ key: String, _ length: Count, share: Double) {
             func own(_ steps: Int) -> Double { seconds(stage, length, steps) - seconds(stage, length, 0) }
             guard own(1) > 0 else { return }
-            if !isGiven(key) { run[keyPath: length] = steps(in: share * training, taking: own) }
+            if !isGiven(key) { run[keyPath: length] = share > 0 ? steps(in: share * training, taking: own) : 0 }
             rest -= own(run[keyPath: length])
         }
         set(.teacher, "teacher.steps", \.teacher.steps, share: teacherShare)

@@ -2,53 +2,80 @@ import DMDDiffusion
 package import DMDFiles
 import DMDModels
 import DMDTraining
+import DMDTransforms
 import Foundation
 
 extension Regime {
     /// A teacher that has trained for minutes draws no shapes, and a discriminator would take hours to see them. The ResNet sees them
     /// from the first step. So its features lead, and the student may take long steps away from its teacher.
-    static let features = general.with([
-        Rule(\.distil.featureShare, "a pretrained ResNet leads, the more the smaller the teacher is") {
-            (leadingShare * min(1, usualWeightCount / Double($0.fingerprint.weightCount))).readable()
-        },
-        Rule(\.distil.ganWeight, 0, featuresLead),
-        Rule(\.distil.matchedFraction, 0.25, featuresLead),
-        Rule(\.distil.observableShare, "summary statistics hold their own beside the features") {
-            max($0.draft.withPresets.distil.observableShare, 0.3 * $0[\.distil.featureShare]).readable()
-        },
-        Rule(\.distil.coverageShare, "a third of the observables' strength") {
-            ($0[\.distil.observableShare] / 3).readable()
-        },
-        Rule(\.distil.beta1, 0, "with a momentum, the student's brightness would swing"),
-        Rule(\.distil.studentLearningRate, "high where the features lead") {
-            let usual = $0.usualStudentRate
-            return max(usual, 4 * usual * min(1, $0[\.distil.featureShare] / leastLeadingShare)).readable()
-        },
-    ]) {
+    static let features = general.with(
+        rulesBesideResNet + [
+            Rule(\.distil.featureShare, resNetLeads) { $0.leadingFeatureShare },
+            Rule(\.distil.observableShare, "summary statistics hold their own beside the features") {
+                max($0.draft.withPresets.distil.observableShare, 0.3 * $0[\.distil.featureShare]).readable()
+            },
+            Rule(\.distil.coverageShare, "a third of the observables' strength") {
+                ($0[\.distil.observableShare] / 3).readable()
+            },
+            // Otherwise matching holds a plain background just at black, where every ripple shows.
+            Rule(\.network.studentRange, "from black to white") {
+                let data = $0.draft.data
+                guard data.transform == .pixels, data.whitening == 0 else {
+                    return $0.fingerprint.arePixels ? [-1, 1] : nil
+                }
+                let white = ArrayTransform.whiteInSigmaData * $0[\.network.sigmaData]
+                return [-white, white]
+            },
+        ]
+    ) {
         $0.ownWorkload = Workload(callOperations: 5e7, batch: 32, leastMicrobatch: 4)
         $0.hasCoarseCells = true
     }
 
+    static let resNetLeads = "a pretrained ResNet leads, the more the smaller the teacher is"
+
+    /// They apply to any teacher, if the student reads the ResNet.
+    static let rulesBesideResNet = [
+        Rule(\.distil.ganWeight, "the ResNet takes the discriminator's place") { $0.readsResNet ? 0 : nil },
+        Rule(\.distil.matchedFraction, "the features of the ResNet lead") { $0.readsResNet ? 0.25 : nil },
+        Rule(\.distil.beta1, "with a momentum, the student's brightness would swing") { $0.readsResNet ? 0 : nil },
+        // A critic could not keep up with such a rate.
+        Rule(
+            \.distil.studentLearningRate, "lower for a large network and for several calls, higher where features lead"
+        ) {
+            let factor = $0.readsResNet ? min(4, max(1, pow($0[\.distil.featureShare], 0.4))) : 1
+            return (factor * $0.usualStudentRate).readable()
+        },
+    ]
+}
+
+extension Choices {
     /// The share of the features for networks up to this size.
-    fileprivate static let leadingShare = 100.0, usualWeightCount = 1e6
-    /// With a lower share, the student must learn so slowly that the critic keeps up with it.
-    private static let leastLeadingShare = 30.0
-    private static let featuresLead = "the features of the ResNet lead"
+    fileprivate static let mostFeatureShare = 100.0, usualWeightsBesideResNet = 1e6
+
+    var readsResNet: Bool { self[\.distil.featureShare] > 0 && draft.distil.features.isEmpty }
+
+    var leadingFeatureShare: Double {
+        let share = Self.mostFeatureShare * min(1, Self.usualWeightsBesideResNet / Double(fingerprint.weightCount))
+        return max(DistillationConfiguration.leastLeadingFeatureShare, share).readable()
+    }
 }
 
 extension Draft {
     /// The smallest pictures with a measured gain have 28 pixels a side.
     private static let leastSide = 24
+    /// A given teacher knows more than fewer pictures can tell.
+    private static let fewestBesideGivenTeacher = 2000
 
-    /// Turns on the ResNet's features for pictures of this shape, where they can lead. A given teacher may know more than the ResNet,
-    /// which also cannot hold the student to captions or to many conditions. A GPU would have to wait for it.
-    package mutating func useFeatures(for shape: ExampleShape) {
+    /// Turns on the ResNet's features for so many pictures of this shape, where they can lead. They cannot hold the student to
+    /// captions or to many conditions, and a GPU would have to wait for them.
+    package mutating func useFeatures(for shape: ExampleShape, count: Int) {
         let network = run.network
-        guard shape.gridSizes.count == 2, shape.gridSizes.allSatisfy({ $0 >= Self.leastSide }), !run.teacher.isGiven,
+        guard shape.gridSizes.count == 2, shape.gridSizes.allSatisfy({ $0 >= Self.leastSide }),
+            run.teacher.isGiven ? count >= Self.fewestBesideGivenTeacher : [nil, .grid].contains(givenType),
             run.launch.deviceChoice.isOwnKernels, run.data.autoencoder.isEmpty, run.distil.features.isEmpty,
-            [nil, .grid].contains(givenType),
             network.textChannels == 0, max(network.labelCount, network.numberCount) <= FeatureMatching.mostConditions
         else { return }
-        set("a pretrained ResNet leads") { $0.distil.featureShare = Regime.leadingShare }
+        set(Regime.resNetLeads) { $0.distil.featureShare = Choices.mostFeatureShare }
     }
 }

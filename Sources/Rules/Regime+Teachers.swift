@@ -10,6 +10,8 @@ extension Regime {
     /// A teacher gets no waves up to the first number of weights, and all of them from the second.
     private static let smallWeightCount = 1e6, largeWeightCount = 25e6
     private static let mostWaves = 64.0
+    /// From here on, the ResNet takes less than a tenth of a step.
+    private static let leastWeightsForResNet = 5_000_000
     /// The fraction of the waves that stand out of the first noise of a student with one call.
     private static let visibleShare = 0.375
 
@@ -40,7 +42,17 @@ extension Regime {
     ///
     /// The larger a network for pictures is, the fewer updates it gets, and the nearer its student must start to what it knows. The
     /// teacher's denoiser is a fair student where only a few waves stand out of the noise, so a short imitation will do.
-    static let foreignTeacher = general.with([
+    ///
+    /// The ResNet's features do that faster than the imitation, and cost little beside such a network.
+    static let foreignTeacher = general.with(rulesBesideResNet).with([
+        Rule(\.distil.featureShare, resNetLeads) {
+            guard $0.draft.distil.readsResNet else { return nil }
+            return $0.fingerprint.weightCount >= leastWeightsForResNet ? $0.leadingFeatureShare : 0
+        },
+        Rule(\.distil.criticWarmupUpdates, "the student starts as the teacher, which the critic knows") {
+            $0.readsResNet && !$0.waves.isEmpty ? 3 : nil
+        },
+
         Rule(\.network.sigmaData, "the standard deviation of the data") {
             $0.draft.network.prediction == .edm ? nil : $0.dataDeviation
         },
@@ -95,7 +107,9 @@ extension Regime {
         withWaves(\.distil.levelShift, "low noise levels matter most for detail") { _ in 0.6 },
     ]) {
         $0.cheapCallOperations = 5e6
-        $0.imitationShare = { between(small: general.imitationShare($0), large: 0.1, $0.network.startWaves) }
+        $0.imitationShare = {
+            between(small: general.imitationShare($0), large: $0.distil.readsResNet ? 0 : 0.1, $0.network.startWaves)
+        }
     }
 }
 

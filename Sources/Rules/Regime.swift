@@ -50,7 +50,7 @@ extension Regime {
     /// The column of a run with this kind of data.
     package init(of kind: any DataKind) {
         let run = kind.configuration
-        let usual: Self = run.distil.featureShare > 0 && run.distil.features.isEmpty ? .features : .general
+        let usual: Self = run.distil.readsResNet ? .features : .general
         self = run.network.isForeign ? .foreignTeacher : (kind as? any KindWithRules)?.regime ?? usual
     }
 }

@@ -9,6 +9,7 @@ import DMDTensors
 import DMDTestSupport
 import DMDTraining
 import DMDTrainingTestSupport
+import DMDTransforms
 import Testing
 
 /// All rules together, on files, with a made-up timing.
@@ -94,6 +95,7 @@ struct RecipeChoiceTests {
         let run = try chosen(for: album)
         #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN != lead)
         #expect(run.network.patch == (lead ? [2, 2] : [1, 1]) && (run.distil.studentLearningRate > 1e-3) == lead)
+        #expect(run.network.studentRange == (lead ? [-1, 1] : []))
     }
 
     @Test(
@@ -105,7 +107,22 @@ struct RecipeChoiceTests {
         }
         try DurableFolder.create(files.folder)
         try writeArrays(to: path, [("", [40, 28, 28], numbers)])
-        #expect(try (chosen(for: path).distil.featureShare > 0) == (levels == 200))
+        let run = try chosen(for: path)
+        #expect((run.distil.featureShare > 0) == (levels == 200))
+        #expect((run.data.transform == .pixels && run.network.studentRange == [-1, 1]) == (levels == 200))
+        #expect(try chosen(for: path, ["data.whitening=0.5"]).network.studentRange.isEmpty)
+    }
+
+    @Test("Faint pictures under uneven light keep the whitening")
+    func faintPictures() throws {
+        let path = files.folder + "/data.npy"
+        func numbers(_ rows: Range<Int>) -> [Float] {
+            rows.flatMap { (row: Int) in (0..<784).map { (place: Int) in Float(5 * row) + Float(place * 7919 % 50) } }
+        }
+        try DurableFolder.create(files.folder)
+        try writeArrays(to: path, [("", [40, 28, 28], numbers)])
+        let run = try chosen(for: path)
+        #expect(run.distil.featureShare > 0 && run.data.transform == .auto && run.data.whitening > 0)
     }
 
     private func chosen(for album: Album) throws -> RunConfiguration {

@@ -1,5 +1,6 @@
 import DMDApplications
 import DMDDiffusion
+import DMDFiles
 import DMDModels
 import DMDRules
 import DMDRuns
@@ -135,6 +136,24 @@ struct RulesTests {
             map, .init(map, leaving: Spectrum(deviation: 0.6, leadingDeviation: 2))
         )
         #expect(Choices(for: run, found, givenKeys: ["network.baseline"])[\.network.baseline.deviation] == 0.6)
+    }
+
+    @Test(
+        "The ResNet leads the student of a large given network, and not that of a small one",
+        arguments: [(1 << 25, 10.0), (5_000_000, 20), (2_000_000, 0)])
+    func resNetBesideGivenTeacher(weightCount: Int, share: Double) {
+        let found = Fingerprint(of: sample, draft(.unet2D).kind, weightCount: weightCount)
+        func chosen(pictures: Int) -> RunConfiguration {
+            var chosen = Draft(draft(.unet2D), calls: 1)
+            chosen.useFeatures(for: ExampleShape(pictureSide: 32, width: 32, channels: 3), count: pictures)
+            Choices(for: chosen, found, chosen.run.kind).apply(to: &chosen)
+            return chosen.run
+        }
+        let (few, many) = (chosen(pictures: 1999), chosen(pictures: 2000))
+        #expect(few.distil.featureShare == 0 && many.distil.featureShare == share)
+        #expect(few.distil.usesGAN && many.distil.usesGAN == (share == 0))
+        #expect((many.distil.studentLearningRate > 2 * few.distil.studentLearningRate) == (share > 0))
+        #expect((Regime(of: many.kind).imitationShare(many) == 0) == (share == 10))
     }
 
     @Test("A teacher's folder gets the choices of its ONNX file", arguments: [1, 2])

@@ -37,7 +37,6 @@ extension PictureKind {
                 "scales pictures of about \(usual) pixels down to \(size); more minutes or cores, or --set data.resolution "
                     + "and data.width, give larger ones")
         }
-        draft.useFeatures(for: draft.run.network.exampleShape)
         return Survey(draft.run.network.exampleShape, count: survey.pictures.count)
     }
 }
@@ -55,7 +54,7 @@ extension PictureSize {
     /// Proportions agree if so many of them are within this factor of their median. That of 4 : 3 and 3 : 2 is 1.125.
     private static let agreeingShare = 0.8, agreeingFactor = 1.15
 
-    /// The median size of those that agree in their proportions, or else the median of their central squares.
+    /// It has the median of the shorter sides. It is a square, unless the proportions agree.
     init(usualAmong sizes: [Self], mayBeOblong: Bool) {
         func median(_ sizes: [Self], by value: (Self) -> Double) -> Self {
             sizes.sorted { value($0) < value($1) }[sizes.count / 2]

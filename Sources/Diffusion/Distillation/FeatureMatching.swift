@@ -216,6 +216,12 @@ package final class FeatureMatching {
 }
 
 extension DistillationConfiguration {
+    /// From this `featureShare` on, the student is meant to leave its teacher behind.
+    package static let leastLeadingFeatureShare = 10.0
+
+    package var featuresLead: Bool { featureShare >= Self.leastLeadingFeatureShare }
+    package var readsResNet: Bool { featureShare > 0 && features.isEmpty }
+
     /// The first steps of the stage, in which real examples pass the ``FrozenFeatures`` too.
     package var realFeatureSteps: Int { featureShare > 0 ? 2 + (featureExamples - 1) / batch : 0 }
 }

@@ -89,9 +89,8 @@ package final class DistillationStage: TrainingStage {
         optimizer.beta2 = Float(configuration.beta2)
         optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
-        // Where features lead, the student leaves its teacher behind. The checks of health would take the teacher's growing error
-        // for a collapse.
-        let followsTeacher = configuration.featureShare < 10 || configuration.ratio == .automatic
+        // Where features lead, the checks of health would take the teacher's growing error for a collapse.
+        let followsTeacher = !configuration.featuresLead || configuration.ratio == .automatic
         let errors: [StudentMetric] = followsTeacher ? [.criticError, .teacherError] : []
         observed =
             [.brightness, .dataBrightness, .brightnessSquare, .dataBrightnessSquare, .contrast, .dataContrast]
