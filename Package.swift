@@ -250,7 +250,7 @@ let package = Package(
             [
                 "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers",
                 "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDRuns", "DMDFiles",
-                "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport",
+                "DMDTransforms", "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(
