@@ -46,14 +46,16 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         guard let last = recent.last else { return nil }
         let start = Start(history)
         var health = StudentHealth(recent)
+        let newest = StudentHealth([last]).collapse(in: [last], since: start)
+        let lasting = health.collapse(in: recent, since: start)
         let headCause = "the head is saturated: its loss is below \(saturatedHeadLoss)"
-        if let cause = health.collapse(since: start), recent.count == window {
+        if let cause = lasting, recent.count == window {
             health.mark(.collapsed, cause)
         } else if saturatedSince(history, for: headWindow) != nil {
             health.mark(.collapsed, headCause)
         } else if saturatedSince(history, for: window) != nil {
             health.mark(.unhealthy, headCause)
-        } else if let cause = StudentHealth([last]).collapse(since: start) ?? health.collapse(since: start) {
+        } else if let cause = newest ?? lasting {
             health.mark(.unhealthy, cause)
         } else if let cause = health.doubt, recent.count == window {
             health.mark(.doubtful, cause)
@@ -67,7 +69,7 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         if let saturated = saturatedSince(history, for: headWindow) { return saturated - 1 }
         let start = Start(history)
         return history.lastSteps(headWindow, having: needed).last { step in
-            history[step: step].map { StudentHealth([$0]).collapse(since: start) == nil } ?? false
+            history[step: step].map { StudentHealth([$0]).collapse(in: [$0], since: start) == nil } ?? false
         }
     }
 
@@ -76,6 +78,13 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         let steps = history.lastSteps(count, having: [.headLoss])
         let losses = steps.compactMap { history[step: $0]?[.headLoss] }
         return losses.count == count && losses.allSatisfy { $0 < saturatedHeadLoss } ? steps.first : nil
+    }
+
+    /// The greatest `brightnessDistance` of a sound student. It grows with the spread of the data's brightness, or else two batches
+    /// of real pictures could exceed it.
+    private static func mostBrightnessDistance(_ updates: [StudentHistory.Update]) -> Double {
+        let (contrast, between) = dataScales(updates)
+        return explodedBrightness * max(1, between / contrast)
     }
 
     private static let needed: [StudentMetric] = [.brightness, .dataBrightness, .contrast, .dataContrast]
@@ -99,22 +108,28 @@ package struct StudentHealth: Codable, Equatable, Sendable {
     private static let doubtfulContrast = 1.5
     private static let doubtfulLag = 0.25
 
+    private static func mean(_ metric: StudentMetric, of updates: [StudentHistory.Update]) -> Double? {
+        let values = updates.compactMap { $0[metric] }
+        return values.isEmpty ? nil : values.reduce(0, +) / Double(values.count)
+    }
+
+    /// The data's contrast, and the standard deviation of their brightness. Flat pictures differ far more from each other than within
+    /// themselves. That spread is their contrast then.
+    private static func dataScales(_ updates: [StudentHistory.Update]) -> (contrast: Double, between: Double) {
+        let (within, brightness) = (mean(.dataContrast, of: updates) ?? 0, mean(.dataBrightness, of: updates) ?? 0)
+        let between = max(0, (mean(.dataBrightnessSquare, of: updates) ?? 0) - brightness * brightness).squareRoot()
+        return (max(within, between > 2 * within ? between : 0, 1e-6), between)
+    }
+
     private init(_ updates: [StudentHistory.Update]) {
-        func mean(_ metric: StudentMetric) -> Double? {
-            let values = updates.compactMap { $0[metric] }
-            return values.isEmpty ? nil : values.reduce(0, +) / Double(values.count)
-        }
+        func mean(_ metric: StudentMetric) -> Double? { Self.mean(metric, of: updates) }
         grade = .healthy
-        // Flat pictures differ more from each other than within themselves. That spread is their contrast then.
         let (within, brightness) = (mean(.dataContrast) ?? 0, mean(.dataBrightness) ?? 0)
-        let between = max(0, (mean(.dataBrightnessSquare) ?? 0) - brightness * brightness).squareRoot()
-        let contrast = max(within, between > 2 * within ? between : 0, 1e-6)
-        // In a smaller unit than the spread, two batches of real pictures could look like a collapse.
-        let unit = max(contrast, between)
-        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / unit
+        let contrast = Self.dataScales(updates).contrast
+        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / contrast
         brightnessDistance =
             updates.map { abs(($0[.brightness] ?? 0) - ($0[.dataBrightness] ?? 0)) }.reduce(0, +)
-            / Double(updates.count) / unit
+            / Double(updates.count) / contrast
         teacherError = mean(.teacherError)
         contrastRatio = ((mean(.contrast) ?? 0) + (contrast - within)) / contrast
         criticLag = CriticLag.of(updates)
@@ -147,7 +162,7 @@ package struct StudentHealth: Codable, Equatable, Sendable {
     }
 
     /// Returns why these updates are those of a collapsed student, or nil if they are not.
-    private func collapse(since start: Start) -> String? {
+    private func collapse(in updates: [StudentHistory.Update], since start: Start) -> String? {
         guard brightnessDrift.isFinite, contrastRatio.isFinite else { return "the student's images are not finite" }
         let hasVanished = contrastRatio < Self.vanishedShareOfStart * start.contrastRatio
         if contrastRatio < Self.vanishedContrast, hasVanished || start.isLongAgo {
@@ -160,7 +175,7 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         let isSteady =
             abs(brightnessDrift - start.brightnessDrift) < Self.steadyBrightness
             && brightnessDistance - abs(brightnessDrift) < Self.steadyBrightness
-        if brightnessDistance > Self.explodedBrightness, !isSteady || start.isLongAgo {
+        if brightnessDistance > Self.mostBrightnessDistance(updates), !isSteady || start.isLongAgo {
             return "exploding drift: brightness is off by \(figure(brightnessDistance)) times the data's contrast"
         }
         if let first = start.teacherError, let teacherError,
