@@ -77,7 +77,9 @@ extension StudentGraph {
                 ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
         }
         let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output) { _, examples in
-            denoiser.studentRange.map { examples.atLeast($0.lowerBound).atMost($0.upperBound) } ?? examples
+            // Clipping alone would turn a NaN into a bound, and hide it from the status.
+            denoiser.studentRange.map { examples.atLeast($0.lowerBound).atMost($0.upperBound) + examples * 0 }
+                ?? examples
         }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
