@@ -3,6 +3,7 @@ import DMDDiffusion
 package import DMDFiles
 package import DMDModels
 package import DMDRules
+import DMDTensors
 import DMDTraining
 import DMDTransforms
 
@@ -46,12 +47,8 @@ extension ArrayKind {
     /// the whitening, and rare hits their own scale.
     private static func haveContrast(_ values: [Float], width: Int) -> Bool {
         guard let least = values.min(), let most = values.max(), least < most else { return false }
-        let deviations = stride(from: 0, to: values.count, by: width).map { first in
-            let own = values[first..<first + width].map(Double.init)
-            let mean = own.reduce(0, +) / Double(width)
-            return (own.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(width)).squareRoot()
-        }
-        return deviations.reduce(0, +) / Double(deviations.count) >= (Double(most) - Double(least)) / 8
+        let examples = Tensor(values.map { $0 - least }, Shape(values.count / width, width))
+        return ImageStatistics(examples).contrast >= (most - least) / 8
     }
 
     private static func chooseValues(_ draft: inout Draft) throws {

@@ -11,12 +11,13 @@ package struct PreparedArrays: ExampleSource {
     let transform: ArrayTransform
     /// The deviation of each number.
     let sigmaData: Float
-    package var standardisedDeviation: Float? { transform.standardises ? sigmaData : nil }
+    package let standardisedDeviation: Float?
     /// The places of the examples in the files; nil for all.
     private let members: Subset?
 
     init(_ files: BatchFiles, _ transform: ArrayTransform, sigmaData: Float, members: Subset? = nil) {
         (self.files, self.transform, self.sigmaData, self.members) = (files, transform, sigmaData, members)
+        standardisedDeviation = transform.standardises ? sigmaData : nil
     }
 
     /// That of the data, unless the transform adds numbers or changes their order.

@@ -46,8 +46,8 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         guard let last = recent.last else { return nil }
         let start = Start(history)
         var health = StudentHealth(recent)
-        let newest = StudentHealth([last]).collapse(in: [last], since: start)
-        let lasting = health.collapse(in: recent, since: start)
+        let newest = collapse(in: [last], since: start)
+        let lasting = collapse(in: recent, since: start)
         let headCause = "the head is saturated: its loss is below \(saturatedHeadLoss)"
         if let cause = lasting, recent.count == window {
             health.mark(.collapsed, cause)
@@ -69,7 +69,7 @@ package struct StudentHealth: Codable, Equatable, Sendable {
         if let saturated = saturatedSince(history, for: headWindow) { return saturated - 1 }
         let start = Start(history)
         return history.lastSteps(headWindow, having: needed).last { step in
-            history[step: step].map { StudentHealth([$0]).collapse(in: [$0], since: start) == nil } ?? false
+            history[step: step].map { collapse(in: [$0], since: start) == nil } ?? false
         }
     }
 
@@ -162,24 +162,28 @@ package struct StudentHealth: Codable, Equatable, Sendable {
     }
 
     /// Returns why these updates are those of a collapsed student, or nil if they are not.
-    private func collapse(in updates: [StudentHistory.Update], since start: Start) -> String? {
+    private static func collapse(in updates: [StudentHistory.Update], since start: Start) -> String? {
+        let health = StudentHealth(updates)
+        let (brightnessDrift, brightnessDistance, contrastRatio) = (
+            health.brightnessDrift, health.brightnessDistance, health.contrastRatio
+        )
         guard brightnessDrift.isFinite, contrastRatio.isFinite else { return "the student's images are not finite" }
-        let hasVanished = contrastRatio < Self.vanishedShareOfStart * start.contrastRatio
-        if contrastRatio < Self.vanishedContrast, hasVanished || start.isLongAgo {
+        let hasVanished = contrastRatio < vanishedShareOfStart * start.contrastRatio
+        if contrastRatio < vanishedContrast, hasVanished || start.isLongAgo {
             return "the images are constant: contrast \(figure(contrastRatio)) of the data's"
         }
-        if contrastRatio > Self.explodedContrast {
+        if contrastRatio > explodedContrast {
             return "exploding drift: contrast \(figure(contrastRatio)) times the data's"
         }
         // A brightness that swings has a large distance, but little drift.
         let isSteady =
-            abs(brightnessDrift - start.brightnessDrift) < Self.steadyBrightness
-            && brightnessDistance - abs(brightnessDrift) < Self.steadyBrightness
-        if brightnessDistance > Self.mostBrightnessDistance(updates), !isSteady || start.isLongAgo {
+            abs(brightnessDrift - start.brightnessDrift) < steadyBrightness
+            && brightnessDistance - abs(brightnessDrift) < steadyBrightness
+        if brightnessDistance > mostBrightnessDistance(updates), !isSteady || start.isLongAgo {
             return "exploding drift: brightness is off by \(figure(brightnessDistance)) times the data's contrast"
         }
-        if let first = start.teacherError, let teacherError,
-            teacherError > max(Self.explodedTeacherError * first, Self.errorWithoutNetwork)
+        if let first = start.teacherError, let teacherError = health.teacherError,
+            teacherError > max(explodedTeacherError * first, errorWithoutNetwork)
         {
             let growth = figure(teacherError / first)
             return "exploding drift: the teacher's error on the images is \(growth) times the first"

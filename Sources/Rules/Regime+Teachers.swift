@@ -10,7 +10,7 @@ extension Regime {
     /// A teacher gets no waves up to the first number of weights, and all of them from the second.
     private static let smallWeightCount = 1e6, largeWeightCount = 25e6
     private static let mostWaves = 64.0
-    /// From here on, the ResNet takes less than a tenth of a step.
+    /// Beside a network of this size, the ResNet costs little.
     private static let leastWeightsForResNet = 5_000_000
     /// The fraction of the waves that stand out of the first noise of a student with one call.
     private static let visibleShare = 0.375

@@ -18,7 +18,7 @@ extension RunConfiguration {
             return distil.features.isEmpty ? nil : "0 leaves distil.features unused; make it positive, such as 3"
         }
         if data.transform.dividesEnergy { return "does not go with data.transform \(data.transform.rawValue); use 0" }
-        return distil.features.isEmpty && shapeForFeatures.gridSizes.count != 2
+        return distil.readsResNet && shapeForFeatures.gridSizes.count != 2
             ? "needs pictures or maps for the ResNet; name a network for your data in distil.features, or use 0" : nil
     }
 
