@@ -12,7 +12,7 @@ from safetensors.torch import load_file
 from torch import Tensor, nn
 
 WEIGHTS = Path(__file__).resolve().parents[2] / "Sources/Models/Weights/resnet18.safetensors"
-WIDTHS = [64, 128, 256, 448, 3]
+WIDTHS = [64, 128, 256, 448, 3, 192]
 
 
 class ResNetFeatures(nn.Module):
@@ -37,7 +37,8 @@ class ResNetFeatures(nn.Module):
                 x = (change + (x if stride == 1 else self.layer(x, f"{name}.downsample.0", stride))).relu()
             stages.append(x)
         means = torch.cat([stage.mean((2, 3)) for stage in stages], 1)
-        return [stage.permute(0, 2, 3, 1).flatten(0, 2) for stage in stages] + [means, pictures.mean((2, 3))]
+        wholes = [means, pictures.mean((2, 3)), F.adaptive_avg_pool2d(pictures, 8).flatten(1)]
+        return [stage.permute(0, 2, 3, 1).flatten(0, 2) for stage in stages] + wholes
 
 
 class FeatureMatching:

@@ -3,14 +3,14 @@ package import DMDFiles
 package import DMDTensors
 
 /// What the ``ResNet18`` sees in pictures and maps: each stage at each place, and then the means of all stages over a whole example.
-/// The last layer is the example's mean colour.
+/// The last two layers are the example's mean colour and its thumbnail.
 ///
 /// It sees each example shifted by a few random pixels, and mirrored beyond its edges. Otherwise the student would draw the grid
 /// of the ResNet's strides. Of more than three channels it sees three at a time, and fewer are repeated.
 package struct ResNetFeatures: FrozenFeatures {
     package let layers: [FeatureLayer]
 
-    private let network: ResNet18, stem: ResNetStem
+    private let network: ResNet18, stem: ResNetStem, thumbnail: Thumbnail
     /// The place of each channel's first number, and what standardises the channel.
     private let channels: [(first: Int, mean: Float, factor: Float)]
     /// For each shift, the places of the rows and of the columns that the stem reads.
@@ -45,8 +45,9 @@ package struct ResNetFeatures: FrozenFeatures {
             let sides = axes.map { (stem.resultSide($0.size) + stride - 1) / stride }
             return FeatureLayer(places: sides[0] * sides[1], width: width, hasOneUnit: true)
         }
-        layers =
-            stages + [ResNet18.widths.reduce(0, +), 3].map { FeatureLayer(places: 1, width: $0, hasOneUnit: true) }
+        thumbnail = Thumbnail(shape, factors: channels.map(\.factor))
+        let wholes = [ResNet18.widths.reduce(0, +), 3, thumbnail.count]
+        layers = stages + wholes.map { FeatureLayer(places: 1, width: $0, hasOneUnit: true) }
     }
 
     package func callAsFunction(_ examples: Variable, chances: [Int]) -> [Variable] {
@@ -55,7 +56,7 @@ package struct ResNetFeatures: FrozenFeatures {
             Shape(chances.count, rows[0].count, columns[0].count, 3))
         let stages = network.stages(after: stem(pictures))
         let means = stages.map(meanOfPixels)
-        return stages + [means.dropFirst().reduce(means[0], concatenate), meanOfPixels(pictures)]
+        return stages + [means.dropFirst().reduce(means[0], concatenate), meanOfPixels(pictures), thumbnail(examples)]
     }
 
     private func picture(of example: [Float], chance: Int) -> Observation {
@@ -83,5 +84,40 @@ package struct ResNetFeatures: FrozenFeatures {
             forEachNumber { index, place, _, factor in gradient[place] += factor * slopes[index] }
             return gradient
         }
+    }
+}
+
+/// The sums of an example's standardised numbers in coarse squares. They tell where things lie, which the ResNet's layers do not:
+/// all their places count alike.
+private struct Thumbnail {
+    let count: Int
+
+    /// For each number of an example, what standardises its channel.
+    private let factors: Tensor
+    private let squares: Selection
+
+    /// An example with more channels than this loses the last ones.
+    private static let mostNumbers = 256
+
+    /// `factors` has one for each channel.
+    init(_ shape: ExampleShape, factors: [Float]) {
+        let (width, channels) = (shape.gridSizes[1], shape.channelPlaces.prefix(Self.mostNumbers))
+        var side = 1
+        var sides: [Int] { shape.gridSizes.map { ($0 + side - 1) / side } }
+        while sides.reduce(channels.count, *) > Self.mostNumbers { side += 1 }
+        let (rows, columns) = (sides[0], sides[1])
+        var (targets, weights) = ([Int?](repeating: nil, count: shape.count), [Float](repeating: 0, count: shape.count))
+        for (channel, places) in channels.enumerated() {
+            for (pixel, place) in places.enumerated() {
+                targets[place] = (channel * rows + pixel / width / side) * columns + pixel % width / side
+                weights[place] = factors[channel]
+            }
+        }
+        count = channels.count * rows * columns
+        (self.factors, squares) = (Tensor(weights, Shape(1, shape.count)), Selection(targets, of: count).transposed)
+    }
+
+    func callAsFunction(_ examples: Variable) -> Variable {
+        squares(multiply(examples, reshape(eachSample(Variable(factors), count: examples.shape[0]), examples.shape)))
     }
 }
