@@ -181,8 +181,8 @@ package enum Sizes {
 
     // MARK: - Time
 
-    /// The shares of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
-    private static let teacherShare = 0.15, classifierShare = 0.05
+    /// The share of the training time.
+    private static let classifierShare = 0.05
     /// The classifier is small, and gains little from more.
     private static let mostClassifierSteps = 4000.0
     /// The share of all time for the evaluation. With what no pace covers, it stays below a tenth.
@@ -237,10 +237,11 @@ package enum Sizes {
             if !isGiven(key) { run[keyPath: length] = share > 0 ? steps(in: share * training, taking: own) : 0 }
             rest -= own(run[keyPath: length])
         }
-        set(.teacher, "teacher.steps", \.teacher.steps, share: teacherShare)
+        let regime = Regime(of: run.kind)
+        set(.teacher, "teacher.steps", \.teacher.steps, share: regime.teacherShare)
         let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
         set(.classifier, "classifier.steps", \.classifier.steps, share: classifying)
-        set(.imitate, "imitate.steps", \.imitate.steps, share: Regime(of: run.kind).imitationShare(run))
+        set(.imitate, "imitate.steps", \.imitate.steps, share: regime.imitationShare(run))
         set(.distil, "distil.studentUpdates", \.distil.studentUpdates, share: max(0.1, rest / training))
     }
 

@@ -30,6 +30,8 @@ extension Regime {
     ) {
         $0.ownWorkload = Workload(callOperations: 5e7, batch: 32, leastMicrobatch: 4)
         $0.hasCoarseCells = true
+        // The student inherits the teacher's layers, and a step of the teacher costs a third of one through the ResNet.
+        $0.teacherShare = 0.45
     }
 
     static let resNetLeads = "a pretrained ResNet leads, the more the smaller the teacher is"
@@ -39,7 +41,7 @@ extension Regime {
         Rule(\.distil.ganWeight, "the ResNet takes the discriminator's place") { $0.readsResNet ? 0 : nil },
         Rule(\.distil.matchedFraction, "the features of the ResNet lead") { $0.readsResNet ? 0.25 : nil },
         Rule(\.distil.beta1, "with a momentum, the student's brightness would swing") { $0.readsResNet ? 0 : nil },
-        // A critic could not keep up with such a rate.
+        // The usual rate is low so that the critic can follow. The features need no critic.
         Rule(
             \.distil.studentLearningRate, "lower for a large network and for several calls, higher where features lead"
         ) {
