@@ -183,6 +183,20 @@ import Testing
         }
     }
 
+    @Test("The C file of a clipped student refuses an example that is not finite")
+    func clippedOverflow() throws {
+        let (folder, parts) = (try TemporaryFolder(), try Self.student(.pixels, sigmas: [2.5]))
+        for weight in parts.weights.named {
+            for place in weight.value.buffer.indices { weight.value.buffer[place] *= 1e15 }
+        }
+        try Student(parts.description, parts.weights).writeC(to: folder.path + "/clipped.c")
+        let library = try Self.library(of: ["clipped"], in: folder)
+        defer { dlclose(library) }
+        let generate = unsafeBitCast(try #require(dlsym(library, "clipped_generate")), to: Generator.self)
+        var values = [Float](repeating: 0, count: 24)
+        #expect(generate([300], 7, 0, &values) == 1)
+    }
+
     @Test("The macro for Par04 gives both meshes the student's cells, and the model's name before it is opened")
     func par04Macro() throws {
         let own = Par04Mesh(layers: 30, angles: 12, radii: 5, widthMillimetres: 9.3 - 4.65)

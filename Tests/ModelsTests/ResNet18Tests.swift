@@ -43,6 +43,21 @@ func resNetGradient(sizes: [Int]) throws {
     #expect(shape.channelPlaces.allSatisfy { $0.contains { gradient[$0] != 0 || gradient[shape.count + $0] != 0 } })
 }
 
+@Test(
+    "The last of the features tell in which channel and square an example is bright",
+    arguments: [([3, 30, 30], 2 * 900 + 9 * 30 + 29), ([30, 30, 3], 3 * (9 * 30 + 29) + 2)])
+func thumbnail(sizes: [Int], place: Int) throws {
+    let shape = ExampleShape(arraySizes: sizes)
+    // Each channel has a standard deviation of 2.
+    let sample = Tensor((0..<2 * shape.count).map { $0 < shape.count ? -2 : 2 }, Shape(2, shape.count))
+    let spot = Tensor((0..<shape.count).map { $0 == place ? 6 : 0 }, Shape(1, shape.count))
+    let found = try ResNetFeatures(shape, sample: sample)(Variable(spot), chances: [7]).last?.value.elements
+    // Squares of 4 pixels a side make 8 rows and columns. The spot is in the third channel, the third row and the last column.
+    let lit = 2 * 64 + 2 * 8 + 7
+    let expected: [Float] = (0..<192).map { $0 == lit ? 3 : 0 }
+    #expect(found == expected)
+}
+
 @Test("The stem gives the results of the ResNet's own, also for a picture that it enlarges", arguments: [1, 2])
 func resNetStem(zoom: Int) throws {
     let (network, side) = (try ResNet18(), 11)

@@ -128,6 +128,15 @@ struct SizesTests {
         #expect((run.teacher.steps == 1500) == !given.isEmpty)
     }
 
+    @Test(
+        "Where the ResNet leads, the teacher gets three times its usual share", arguments: [(0.0, 0.15), (100, 0.45)])
+    func teacherShare(featureShare: Double, share: Double) {
+        var (run, pace) = (RunConfiguration(name: ""), Pace())
+        (run.distil.featureShare, pace.teacher, pace.distil) = (featureShare, 0.02, 0.1)
+        Sizes.setLengths(&run, pace, exampleCount: 10_000, Self.tenMinutes) { _ in false }
+        #expect(abs(Double(run.teacher.steps) * 0.02 / 600 - share) < 0.03)
+    }
+
     @Test("The evaluation gets as many examples as fit into a tenth of the time")
     func evaluationLength() throws {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
