@@ -239,7 +239,9 @@ package enum Sizes {
         }
         let regime = Regime(of: run.kind)
         set(.teacher, "teacher.steps", \.teacher.steps, share: regime.teacherShare)
-        let classifying = min(classifierShare, mostClassifierSteps * pace.classifier / training)
+        // There is nothing to learn about a single class.
+        let mostSteps = run.network.classes > 1 ? mostClassifierSteps : 1
+        let classifying = min(classifierShare, mostSteps * pace.classifier / training)
         set(.classifier, "classifier.steps", \.classifier.steps, share: classifying)
         set(.imitate, "imitate.steps", \.imitate.steps, share: regime.imitationShare(run))
         set(.distil, "distil.studentUpdates", \.distil.studentUpdates, share: max(0.1, rest / training))

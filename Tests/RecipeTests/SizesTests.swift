@@ -178,12 +178,13 @@ struct SizesTests {
         #expect((6800...7200).contains(10 * run.distil.studentUpdates + samples / 5))
     }
 
-    @Test("A long run gives its classifier no more steps than it can use")
-    func classifierSteps() {
+    @Test("A long run gives its classifier no more steps than it can use", arguments: [(10, 4000), (1, 1)])
+    func classifierSteps(classes: Int, steps: Int) {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
+        run.network.classes = classes
         (pace.classifier, pace.distil, pace.call) = (0.1, 10, 0.05)
         Sizes.setLengths(&run, pace, exampleCount: 1000, Budget(seconds: 36000, cores: 2)) { _ in false }
-        #expect(run.classifier.steps == 4000)
+        #expect(run.classifier.steps == steps)
     }
 
     @Test("A recipe gives defaults, and a key wins over them")
