@@ -15,6 +15,8 @@ package struct Denoiser: Sendable {
     /// Along these, the student's first input has the mean and the variance of noisy data. White noise has them only at a far higher
     /// level, where the network has much more to learn.
     package var startPatterns: [Pattern] = []
+    /// Nil unless the network's labels are clusters.
+    package var clusters: ExampleClusters?
 
     /// One of some orthonormal images, and the statistics of the data along it.
     package struct Pattern: Sendable {

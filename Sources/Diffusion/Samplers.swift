@@ -24,8 +24,10 @@ package struct StudentSampler: Sendable {
     package func sample(
         _ student: NetworkWeights, condition: Condition, noise: (Int) -> Tensor, progress: () -> Void = {}
     ) -> Tensor {
-        let last = sigmas.count - 1
-        let input = input(ofCall: last, student, condition: condition, noise: noise, progress: progress)
+        let (last, first) = (sigmas.count - 1, noise(0))
+        let condition = denoiser.condition(condition, ofNoise: first)
+        let input = input(
+            ofCall: last, student, condition: condition, noise: { $0 == 0 ? first : noise($0) }, progress: progress)
         defer { progress() }
         return callAsFunction(input, call: last, condition: condition, .frozen(student)).value
     }
@@ -87,10 +89,12 @@ package protocol TeacherSampler: Sendable {
 }
 
 extension TeacherSampler {
+    /// The same without stops. If the network reads clusters, the noise chooses them.
     package func sample(
         _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition
     ) -> Tensor {
-        sample(denoiser, weights, noise: noise, condition: condition, stops: []) { _ in }
+        let condition = denoiser.condition(condition, ofNoise: noise)
+        return sample(denoiser, weights, noise: noise, condition: condition, stops: []) { _ in }
     }
 }
 

@@ -92,13 +92,17 @@ public final class Distillation {
         step index: Int, firstImage: Int = 0, images: Images, labels: [Int], numbers: [[Float]] = [],
         updatesStudent: Bool
     ) throws(DMDError) -> Gradients {
-        let condition = try network.condition(labels: labels, numbers: numbers)
+        let known = try network.condition(labels: labels, numbers: numbers)
         let real = try network.tensor(images, count: labels.count)
         guard index >= 0 else { throw .argument("step \(index) is not valid; steps count from 0") }
         guard firstImage >= 0 else { throw .argument("image \(firstImage) is not valid; images count from 0") }
         return try Threads.compute {
+            let condition = step.denoiser.condition(
+                known, ofExamples: real, networks.teacher, seed: configuration.seed, step: index,
+                firstSample: firstImage)
             let draws = DistillationDraws(
-                configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: network.classes,
+                configuration, schedule: step.denoiser.schedule, imageShape: real.shape,
+                classes: network.configuration.trainedLabelCount,
                 seed: configuration.seed, step: index, firstSample: firstImage, realImages: real,
                 realCondition: condition, updatesStudent: updatesStudent)
             var studentGradient: Tensor?

@@ -36,6 +36,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// True if the network reads the label, as a one-hot vector of length K. Otherwise labels are ignored.
     package var conditional: Bool
 
+    /// The number of ``ExampleClusters``, which the network reads as its labels; 0: none.
+    package var clusters: Int {
+        get { clusterCount ?? 0 }
+        set { clusterCount = newValue == 0 ? nil : newValue }
+    }
+    private var clusterCount: Int?
+
     /// Numbers that enter the network with each image, such as an energy and an angle; 0: none.
     package var numberCount: Int
 
@@ -153,8 +160,11 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
         self.noiseSchedule = noiseSchedule
     }
 
-    /// The number of labels that the network distinguishes: K, or 0 if it reads no labels.
-    package var labelCount: Int { conditional ? classes : 0 }
+    /// The number of labels that the network distinguishes: its clusters, K, or 0 if it reads no labels.
+    package var labelCount: Int { clusterCount ?? (conditional ? classes : 0) }
+
+    /// The number of labels that examples have in training, whether the network reads them or not.
+    package var trainedLabelCount: Int { clusterCount ?? classes }
 
     /// True if the network is conditioned on anything but the noise level.
     package var isConditional: Bool { conditional || numberCount > 0 || textChannels > 0 }
@@ -190,5 +200,20 @@ extension NetworkConfiguration {
     package var exampleShape: ExampleShape {
         if !arraySizes.isEmpty { return ExampleShape(arraySizes: arraySizes) }
         return resolution == 1 ? ExampleShape(arraySizes: [imageChannels]) : imageShape
+    }
+
+    package static let mostClusters = 64
+
+    /// True for a `grid` of pictures or maps of which nothing else is known.
+    package var canHaveClusters: Bool {
+        backbone == .grid && exampleShape.gridSizes.count == 2 && exampleShape.count == imageShape.count
+            && imageShape.count >= Self.mostClusters && classes == 1 && numberCount == 0 && textChannels == 0
+    }
+
+    var exampleClusters: ExampleClusters? {
+        clusterCount.map { [shape = exampleShape] in
+            ExampleClusters(
+                count: $0, rows: shape.gridSizes[0], columns: shape.gridSizes[1], channelPlaces: shape.channelPlaces)
+        }
     }
 }

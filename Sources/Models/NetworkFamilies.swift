@@ -71,6 +71,7 @@ extension Denoiser {
             imageShape: (configuration.resolution, configuration.imageWidth, configuration.imageChannels))
         (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
         startPatterns = configuration.startWaves.map { $0.pattern(sizes: configuration.exampleShape.sizes) }
+        clusters = configuration.exampleClusters
         if case let ends = configuration.studentRange, ends.count == 2 {
             studentRange = Float(ends[0])...Float(ends[1])
         }
@@ -92,6 +93,13 @@ extension NetworkConfiguration {
         }
         if readsMaps, backbone != .grid {
             return [NetworkFault("network.readsMaps", "is for network.type grid; leave it out")]
+        }
+        if clusters != 0, !(2...Self.mostClusters).contains(clusters) || clusters.nonzeroBitCount > 1 {
+            return [NetworkFault("network.clusters", "must be 0, 2, 4, 8, 16, 32 or 64")]
+        }
+        if clusters != 0, !canHaveClusters {
+            let problem = "is for network.type grid, and pictures or maps without classes, captions or conditions"
+            return [NetworkFault("network.clusters", "\(problem); leave it out")]
         }
         if case let ends = studentRange.map(Float.init), !ends.isEmpty,
             !(ends.count == 2 && ends[0] < ends[1] && ends.allSatisfy(\.isFinite))

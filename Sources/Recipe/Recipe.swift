@@ -88,6 +88,7 @@ package struct Recipe {
             draft.set("the largest network for this time and so many examples") { [budget, type = draft.givenType] in
                 $0.network = Sizes.network($0.network, type: type, shape, count: count, budget, Regime(of: $0.kind))
             }
+            draft.useClusters(count: count)
         }
         try refuse(run.network.faults.map { ($0.key, $0.problem) })
         chooseLaunch(shape) { _ in true }

@@ -80,4 +80,18 @@ extension Draft {
         else { return }
         set(Regime.resNetLeads) { $0.distil.featureShare = Choices.mostFeatureShare }
     }
+
+    /// A network would learn a cluster of fewer examples by heart. Fewer clusters than these cannot set a rare kind apart.
+    private static let fewestInCluster = 64, fewestClusters = 16
+
+    /// Gives clusters to a network that is yet to learn `count` pictures without conditions. Whitened pictures gain nothing from them.
+    package mutating func useClusters(count: Int) {
+        let most = min(NetworkConfiguration.mostClusters, count / Self.fewestInCluster)
+        guard run.distil.readsResNet, !run.teacher.isGiven, run.data.whitening == 0, run.network.canHaveClusters,
+            most >= Self.fewestClusters
+        else { return }
+        set("clusters keep rare kinds of picture, and prevent mixtures") {
+            $0.network.clusters = 1 << Int(log2(Double(most)))
+        }
+    }
 }

@@ -74,6 +74,9 @@ import Testing
             backbone: .grid, resolution: 6, imageChannels: 3, classes: 3, channelMultipliers: [1, 2],
             attentionResolutions: [])
         var students = [("pictures", student(network, sigmas: [2.5, 0.5], nil, deviation: 0.1), [Float(2)])]
+        var clustered = network
+        (clustered.classes, clustered.conditional, clustered.clusters) = (1, false, 16)
+        students.append(("clusters", student(clustered, sigmas: [2.5, 0.5], nil, deviation: 0.1), []))
         (network.resolution, network.classes, network.conditional, network.numberCount) = (1, 1, false, 1)
         for (name, sizes, patch) in [("series", [2, 37], [2, 4]), ("maps", [9, 13], [2, 2])] {
             let count = sizes.reduce(1, *)
@@ -108,12 +111,13 @@ import Testing
         for (name, parts, condition) in students {
             let student = try Student(parts.description, parts.weights)
             let expected =
-                name == "pictures"
-                ? try student.images(labels: [Int(condition[0])], seed: 7).values
+                parts.description.transform == nil
+                ? try student.images(labels: [Int(condition.first ?? 0)], seed: 7).values
                 : try student.examples(conditions: [condition], seed: 7)[0]
             let generate = unsafeBitCast(try #require(dlsym(library, name + "_generate")), to: Generator.self)
             var values = expected.map { _ in Float.nan }
-            #expect(generate(condition, 7, 0, &values) == 0 && generate([-1, 1], 7, 0, &values) == 1)
+            #expect(generate(condition, 7, 0, &values) == 0)
+            #expect(condition.isEmpty || generate([-1, 1], 7, 0, &values) == 1)
             Self.expectEqual(values, expected, name + " in C")
             guard ONNXRuntime.isThere else { continue }
             var inputs = ["conditions": [condition.map(Double.init)]]

@@ -156,6 +156,22 @@ struct RulesTests {
         #expect((Regime(of: many.kind).imitationShare(many) == 0) == (share == 10))
     }
 
+    @Test(
+        "Pictures without classes get as many clusters as they can fill",
+        arguments: [(1, 1000, 0), (1, 1024, 16), (1, 4000, 32), (1, 1_000_000, 64), (10, 50_000, 0)])
+    func clusters(classes: Int, count: Int, expected: Int) {
+        var run = draft()
+        (run.network.resolution, run.network.classes) = (32, classes)
+        var chosen = Draft(run, calls: 1)
+        chosen.useFeatures(for: run.network.exampleShape, count: count)
+        chosen.useClusters(count: count)
+        #expect(chosen.run.network.clusters == expected)
+
+        (chosen.run.network.clusters, chosen.run.data.whitening) = (0, 0.3)
+        chosen.useClusters(count: count)
+        #expect(chosen.run.network.clusters == 0)
+    }
+
     @Test("A teacher's folder gets the choices of its ONNX file", arguments: [1, 2])
     func folder(calls: Int) {
         let runs = [draft(.onnx), draft(.unet2D)].map { run in

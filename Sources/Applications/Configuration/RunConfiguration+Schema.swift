@@ -135,6 +135,11 @@ extension RunConfiguration: ConfigurationFile {
                 + "it position by position",
             before: false),
         ConfigurationKey(
+            "network.clusters", \.network.clusters, .atLeast(0),
+            "for a grid network without conditions: the number of clusters of similar pictures or maps, which it learns like "
+                + "classes and draws at random; a power of two up to 64; 0 = none",
+            before: 0),
+        ConfigurationKey(
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
             before: []),
         ConfigurationKey(

@@ -113,6 +113,7 @@ struct GridNetwork: Backbone {
         patches = Selection(grid.readPlaces, of: grid.valueCount)
         values = Selection(grid.writtenPlaces, of: grid.tokenCount * grid.writtenCount)
 
+        configuration.exampleClusters?.addScores(to: &layout)
         // The weights are added in the order in which a pass reads them.
         maps = MapConditions(&layout, configuration, grid, outputs: levels[0].channels)
         var embedded = configuration

@@ -94,7 +94,7 @@ struct PairSource {
         condition =
             network.readsCaptions || network.numberCount > 0
             ? { try images.condition(ofSamples: $0) }
-            : { pairs in Condition(labels: pairs.map { $0 % network.classes }) }
+            : { pairs in Condition(labels: pairs.map { $0 % network.trainedLabelCount }) }
         let published = configuration.teacher.model.map {
             RunCache(configuration).sha256(of: "teacher", at: $0.path) { teacher.weights.sha256 }
         }

@@ -82,7 +82,8 @@ package struct TeacherTrial {
         let stream = RandomStream(seed: seed, purpose: .checkNoise)
         for first in stride(from: 0, to: count, by: batch) {
             let tried = (first..<min(first + batch, count)).map { order.sample(at: $0).index }
-            let (clean, condition) = images.examples(tried).batch
+            let (clean, known) = images.examples(tried).batch
+            let condition = denoiser.condition(known, ofExamples: clean, weights, seed: seed, firstSample: first)
             let levels = [Float](repeating: sigma, count: condition.count)
             let noisy = noised(
                 Variable(clean), sigma: levels, noise: stream.normal(clean.shape, step: number, firstSample: first))

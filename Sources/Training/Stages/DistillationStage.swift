@@ -288,7 +288,9 @@ package final class DistillationStage: TrainingStage {
     package var sampler: StudentSampler { step.sampler }
 
     private func draw(step index: Int, microbatch: Int, _ kind: StepKind) throws -> DistillationDraws {
-        let (real, condition) = try examples(step: index, microbatch: microbatch)
+        let (real, known) = try examples(step: index, microbatch: microbatch)
+        let condition = step.denoiser.condition(
+            known, ofExamples: real, weights.teacher, seed: seed, step: index, firstSample: microbatch * microbatchSize)
         var draws = DistillationDraws(
             configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: classes, seed: seed,
             step: index, firstSample: microbatch * microbatchSize, realImages: real, realCondition: condition,

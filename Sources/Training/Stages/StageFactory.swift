@@ -33,10 +33,23 @@ package struct StageFactory {
     private var seed: UInt64 { configuration.run.seed }
     private var studentSeed: UInt64 { configuration.distil.seed == 0 ? seed : configuration.distil.seed }
 
-    package func teacher(_ examples: any ExampleSource) -> TeacherStage {
+    /// A run passes the result of ``describedForClusters(_:)``, which a timing can do without.
+    package func teacher(_ examples: any ExampleSource, described: [[Float]] = []) -> TeacherStage {
         TeacherStage(
             configuration.teacher, denoiser: denoiser, precision: precision.teacher,
-            images: TrainingImages(examples, seed: seed), seed: seed, owner: owner)
+            images: TrainingImages(examples, seed: seed), described: described, seed: seed, owner: owner)
+    }
+
+    /// With so many, the true frequency of a cluster is within about a tenth of the intended one.
+    private static let examplesForEachCluster = 128
+
+    /// The examples to which the network's clusters are fitted; none if it has no clusters. Throws: if the data cannot be read.
+    package func describedForClusters(_ images: TrainingImages) throws -> [[Float]] {
+        guard let clusters = denoiser.clusters else { return [] }
+        let count = min(images.count, Self.examplesForEachCluster * clusters.count)
+        return try stride(from: 0, to: count, by: clusters.count).flatMap {
+            clusters.descriptions(of: try images.batch(first: $0, count: min(clusters.count, count - $0)).images)
+        }
     }
 
     /// `images` are those that it may learn.
@@ -65,9 +78,9 @@ package struct StageFactory {
         let images = TrainingImages(examples, seed: studentSeed)
         return DistillationStage(
             configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
-            classes: configuration.network.classes, images: images, regression: regression,
+            classes: configuration.network.trainedLabelCount, images: images, regression: regression,
             observables: configuration.distil.usesObservables || configuration.distil.keepsBest
-                ? try realObservables(images) : nil,
+                ? try realObservables(images, teacher: trained) : nil,
             features: configuration.distil.featureShare > 0
                 ? FeatureMatching(
                     try features(images), configuration.distil, classes: configuration.network.labelCount,
@@ -117,12 +130,13 @@ package struct StageFactory {
 
     private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100
 
-    private func realObservables(_ images: TrainingImages) throws -> RealObservables {
+    private func realObservables(_ images: TrainingImages, teacher: NetworkWeights) throws -> RealObservables {
         let (network, size) = (configuration.network, images.source.elementCount)
         let count = min(
             Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size),
             configuration.mostSampledExamples(width: size + network.numberCount))
-        let (examples, condition) = try images.sample(mostValues: count * size).batch
+        let (examples, known) = try images.sample(mostValues: count * size).batch
+        let condition = denoiser.condition(known, ofExamples: examples, teacher, seed: seed)
         let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(
             observables ?? kind.observables(of: images.source, sample: sample), examples: examples,

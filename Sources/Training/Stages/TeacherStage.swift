@@ -18,9 +18,10 @@ package final class TeacherStage: TrainingStage {
     private let configuration: TeacherConfiguration
     private let seed: UInt64
 
+    /// A network's clusters are fitted to the examples that are `described`. Without any, each example gets a random cluster.
     package init(
         _ configuration: TeacherConfiguration, denoiser: Denoiser, precision: ElementType = .float32,
-        images: TrainingImages, seed: UInt64, owner: Owner? = nil
+        images: TrainingImages, described: [[Float]] = [], seed: UInt64, owner: Owner? = nil
     ) {
         (self.configuration, self.denoiser, self.images, self.seed) = (configuration, denoiser, images, seed)
         goal = .steps(count: configuration.steps)
@@ -30,12 +31,12 @@ package final class TeacherStage: TrainingStage {
         optimizer.matrices = configuration.optimizer
         optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
+        let weights = NetworkWeights(denoiser.layout, precision: precision, seed: seed)
+        if !described.isEmpty { denoiser.clusters?.fit(described, in: weights) }
         networks = [
             TrainedNetwork(
                 name: "teacher",
-                optimizer: NetworkOptimizer(
-                    NetworkWeights(denoiser.layout, precision: precision, seed: seed), optimizer, keepsAverage: true,
-                    owner: owner),
+                optimizer: NetworkOptimizer(weights, optimizer, keepsAverage: true, owner: owner),
                 learningRate: configuration.learningRateSchedule,
                 averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp, metricNames: ["loss"])
         ]
@@ -45,7 +46,10 @@ package final class TeacherStage: TrainingStage {
         network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
         let firstSample = microbatch * microbatchSize
-        let (clean, condition) = try examples(step: step, microbatch: microbatch)
+        let (clean, known) = try examples(step: step, microbatch: microbatch)
+        let weights = networks[0].optimizer.weights
+        let condition = denoiser.condition(
+            known, ofExamples: clean, weights, seed: seed, step: step, firstSample: firstSample)
         let sigma = denoiser.schedule.trainingSigmas(
             firstSample..<firstSample + microbatchSize, step: step, RandomStream(seed: seed, purpose: .teacherSigma),
             logSigma: (configuration.logSigmaMean, configuration.logSigmaDeviation))
@@ -55,7 +59,7 @@ package final class TeacherStage: TrainingStage {
         let denoised = denoiser(
             noised(Variable(clean), sigma: sigma, noise: noise), sigma: sigma,
             condition: withDropout(condition, step: step, firstSample: firstSample),
-            .tracked(networks[0].optimizer.weights, on: tape, gradient: gradient))
+            .tracked(weights, on: tape, gradient: gradient))
         let loss = weightedSquaredError(
             denoised.value, clean, weights: sigma.map(denoiser.preconditioning.lossWeight))
         tape.backward([(denoised, loss.gradient)], laterWeights: RangeSet())

@@ -161,7 +161,8 @@ package final class Worker {
             trained = try givenTeacher(denoiser, precision: precision)
             try tryTeacher(FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained), images)
         } else {
-            guard let average = try complete(factory.teacher(images.source)) else { return nil }
+            let described = try factory.describedForClusters(images)
+            guard let average = try complete(factory.teacher(images.source, described: described)) else { return nil }
             trained = average
         }
         trained = try sharedOnMachine(trained)

@@ -131,7 +131,7 @@ extension ArrayTransform {
 
     /// For the export of a network of pictures: it leaves the pixels as they are, and its condition is the class, if there are any.
     package init(picturesOf network: NetworkConfiguration) {
-        let classes = network.labelCount
+        let classes = network.clusters > 0 ? 0 : network.labelCount
         let labels = classes == 0 ? [] : [Field(name: "label", words: (0..<classes).map { "class \($0)" })]
         (sizes, conditionWidths) = (network.imageShape.sizes, labels.map(\.width))
         fields = Fields(values: [Field(name: "pixels from -1 to 1", sizes: sizes, kind: .float32)], conditions: labels)

@@ -69,8 +69,9 @@ extension StudentGraph {
             let all = call == 0 ? first : allNoise(call)
             return drawn == nil ? all : all[0..<transform.networkPlaces.count]
         }
+        let known = denoiser.clusters?.oneHot(ofNoise: first) ?? drawn?.known ?? encoded
         func output(_ call: Int, _ input: GraphValue) -> GraphValue? {
-            let (level, known) = (form.calls[call].time, drawn?.known ?? encoded)
+            let level = form.calls[call].time
             // The files of an `mlp` keep the bytes that released versions wrote.
             let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
             return mlp?.output(input, noiseLevel: level, conditions: known, weights)
@@ -83,6 +84,16 @@ extension StudentGraph {
         }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
+    }
+}
+
+extension ExampleClusters {
+    /// Only the cluster that the signs spell has a 1 wherever they have one, and nowhere else.
+    fileprivate func oneHot(ofNoise noise: GraphValue) -> GraphValue {
+        let votes: [Float] = (0..<count).flatMap { cluster in (0..<bits).map { cluster >> $0 & 1 == 1 ? 1 : -1 } }
+        let bias = (0..<count).map { 0.5 - Float($0.nonzeroBitCount) }
+        return noise[0..<bits].step
+            .linear(weight: Tensor(votes, Shape(count, bits)), bias: Tensor(bias, Shape(count))).step
     }
 }
 

@@ -1,0 +1,88 @@
+import DMDApplications
+import DMDCommunication
+import DMDCoordination
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+import DMDRuns
+import DMDTensors
+import DMDTrainingTestSupport
+import Testing
+
+@testable import DMDTraining
+
+/// Runs with `network.clusters`.
+struct ClusterRunTests {
+    /// One picture in eight is bright, and the others are dark.
+    private func pictures(_ run: TemporaryRun, _ overrides: [String] = []) throws -> RunConfiguration {
+        _ = TinyRun()
+        try DurableFolder.create(run.folder + "/pictures")
+        for number in 0..<128 {
+            let samples = [UInt8](repeating: UInt8((number % 8 == 0 ? 200 : 20) + number % 31), count: 64)
+            try AtomicFile.write(
+                PNGFile.encode(Raster(width: 8, height: 8, channels: 1, samples: samples)),
+                to: "\(run.folder)/pictures/\(number).png")
+        }
+        return try RunConfiguration.parse(
+            yaml: """
+                run: {name: kinds, folder: \(run.folder)/run}
+                data: {source: \(run.folder)/pictures, resolution: 8, imageChannels: 1, classes: 1}
+                network: {type: grid, conditional: false, clusters: 8, patch: [2, 2], channelMultipliers: [1], attentionResolutions: []}
+                teacher: {steps: 4, batch: 16, microbatches: 4, logSigmaMean: 1.5, logSigmaDeviation: 1.6}
+                classifier: {steps: 1, batch: 16, microbatches: 4}
+                imitate: {steps: 2}
+                distil: {recipe: short, studentUpdates: 4, batch: 16, microbatches: 4, studentSigmas: [8], featureShare: 10,
+                  featureExamples: 32, decayFraction: 0, criticDecayFraction: 0, keepsBest: false}
+                evaluate: {student: average}
+                launch: {ranks: 1}
+                """, fileName: "kinds.yaml", overrides: overrides)
+    }
+
+    @Test("The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint")
+    func equalBits() throws {
+        let hashes = try [(ranks: 1, stops: [4]), (2, [1, 4]), (4, [4])].map { ranks, stops in
+            try withExtendedLifetime(TemporaryRun()) { run in
+                try stops.flatMap {
+                    try runAllStages(pictures(run, ["distil.studentUpdates=\($0)"]), ranks: ranks, upTo: .distil)
+                }.last
+            }
+        }
+        #expect(hashes[0]?.contains("distil") == true && Set(hashes).count == 1, "\(hashes)")
+    }
+
+    @Test("One call draws the rare kind in one of eight clusters, and the usual kind in the others")
+    func rareKind() throws {
+        let run = TemporaryRun()
+        let configuration = try pictures(
+            run, ["teacher.steps=200", "teacher.microbatches=1", "imitate.steps=100", "distil.microbatches=1"])
+        let (factory, examples) = (StageFactory(configuration), try configuration.kind.open())
+        let described = try factory.describedForClusters(TrainingImages(examples, seed: 1))
+        let steps = StageSteps(factory.teacher(examples, described: described), configuration, SelfCommunicator())
+        for step in 0..<configuration.teacher.steps { _ = try steps.take(step, .single) }
+        let student = try #require(try factory.imitated(steps.result(), examples))
+
+        let noise = RandomStream(seed: 5, purpose: .checkNoise)
+            .normal(factory.denoiser.shape(200), step: 0, firstSample: 0)
+        let unknown = Condition(labels: [Int](repeating: 0, count: 200))
+        let samples = StudentSampler(denoiser: factory.denoiser, sigmas: [8])
+            .sample(student, condition: unknown) { _ in noise }
+        let brightness = (0..<200).map { samples.samples($0..<$0 + 1).elements.reduce(0, +) / 64 }
+        let clusters = factory.denoiser.condition(unknown, ofNoise: noise).knownLabels
+        let means = Dictionary(grouping: 0..<200) { clusters[$0] }.values.map { members in
+            members.reduce(0) { $0 + brightness[$1] } / Float(members.count)
+        }
+        #expect(means.count { $0 > 0 } == 1 && means.count { $0 < -0.4 } == 7, "\(means)")
+    }
+
+    @Test(
+        "Clusters that do not fit the run are refused",
+        arguments: [
+            ("network.clusters=12", "must be 0, 2, 4"), ("network.clusters=128", "must be 0, 2, 4"),
+            ("data.classes=2", "without classes"),
+        ])
+    func refusals(override: String, message: String) {
+        let run = TemporaryRun()
+        let error = #expect(throws: ConfigurationError.self) { try pictures(run, [override]) }
+        #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
+    }
+}
