@@ -82,7 +82,7 @@ package struct ExampleClusters: Sendable {
 
     /// `chance` gives each example a number from 0 to 1.
     func labels(of examples: Tensor, _ weights: NetworkWeights, chance: (_ example: Int) -> Float) -> [Int] {
-        let scores = scores(in: weights).elements.rows(of: count)
+        let scores = scores(in: weights).rows
         return descriptions(of: examples).enumerated().map { index, description in
             let odds = odds(of: weightedSum(of: scores, by: description + [1]))
             var rest = chance(index) * odds.reduce(0, +)
@@ -194,14 +194,4 @@ private func weightedSum(of rows: [[Float]], by weights: [Float]) -> [Float] {
         }
     }
     return sum
-}
-
-extension [Float] {
-    fileprivate func rows(of width: Int) -> [[Float]] {
-        stride(from: 0, to: count, by: width).map { Array(self[$0..<$0 + width]) }
-    }
-}
-
-extension [[Float]] {
-    fileprivate var transposed: Self { self[0].indices.map { column in map { $0[column] } } }
 }

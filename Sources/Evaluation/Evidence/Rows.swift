@@ -1,5 +1,3 @@
-import DMDTensors
-
 // Arithmetic on rows of numbers, for statistics and judges.
 
 extension [Float] {
@@ -32,20 +30,6 @@ extension [Float] {
             start = end
         }
         return ranks
-    }
-}
-
-extension [[Float]] {
-    /// `[rows, columns]`. Traps: without a row.
-    var matrix: Tensor { Tensor(flatMap(\.self), Shape(count, self[0].count)) }
-
-    var transposed: [[Float]] { self[0].indices.map { column in map { $0[column] } } }
-}
-
-extension Tensor {
-    /// Those of a matrix.
-    var rows: [[Float]] {
-        withExtendedLifetime(self) { (0..<shape[0]).map { Array(buffer[$0 * shape[1]..<($0 + 1) * shape[1]]) } }
     }
 }
 

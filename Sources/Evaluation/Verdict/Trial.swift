@@ -1,3 +1,5 @@
+import DMDTensors
+
 /// Lets several judges try to tell samples from real examples.
 ///
 /// Each learns from some pairs, and is tested on the others. So if both sets have one distribution, its AUC is the statistic of
