@@ -31,9 +31,8 @@ extension ArrayKind {
             draft.set("full for tables; less for series and maps, and where many values are 0") {
                 $0.data.whitening = whitening(of: shape, shareOfZeros: shareOfZeros)
             }
-            // Maps of measured quantities gain nothing from the ResNet.
-            if Set(values).count <= 256 { draft.useFeatures(for: shape, count: examples.count) }
-            if draft.run.distil.readsResNet, haveContrast(values, width: shape.count) {
+            draft.useFeatures(for: shape, count: examples.count)
+            if draft.run.distil.readsResNet, Set(values).count <= 256, haveContrast(values, width: shape.count) {
                 draft.set("as pictures are learnt") { $0.data.transform = .pixels }
                 if draft.run.data.transform == .pixels {
                     draft.set("as pictures are learnt") { $0.data.whitening = 0 }

@@ -87,8 +87,10 @@ package struct Embedding {
     package var text: Variable?
     /// How many of these states come before the padding, `[N]`; nil if the network reads all.
     package let textLengths: Tensor?
+    /// As they were given; empty in a network that reads only the vector.
+    package let noiseLevels: [Float]
 
-    package init(_ vector: Variable, text: Variable? = nil, textLengths: Tensor? = nil) {
-        (self.vector, self.text, self.textLengths) = (vector, text, textLengths)
+    package init(_ vector: Variable, text: Variable? = nil, textLengths: Tensor? = nil, noiseLevels: [Float] = []) {
+        (self.vector, self.text, self.textLengths, self.noiseLevels) = (vector, text, textLengths, noiseLevels)
     }
 }

@@ -43,6 +43,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     }
     private var clusterCount: Int?
 
+    /// The gains of ``SpectralPreconditioning``: a row for each wave along the channels, from coarse to fine; empty: all are 1.
+    package var spectrum: [[Double]] {
+        get { waveGains ?? [] }
+        set { waveGains = newValue.isEmpty ? nil : newValue }
+    }
+    private var waveGains: [[Double]]?
+
     /// Numbers that enter the network with each image, such as an energy and an angle; 0: none.
     package var numberCount: Int
 

@@ -28,6 +28,10 @@ package struct Fingerprint: Sendable, Encodable {
     package var guess: Guess?
     /// The strongest waves of the examples. They are only looked for if the student can start from them.
     package var waves: [Wave] = []
+    /// The root mean square of waves, laid out as `network.spectrum`. It is only measured if the network can have one.
+    package var waveSizes: [[Double]]?
+
+    private static let spectrumBands = 12
 
     package init(_ spectrum: Spectrum, weightCount: Int) { (self.spectrum, self.weightCount) = (spectrum, weightCount) }
 
@@ -36,6 +40,11 @@ package struct Fingerprint: Sendable, Encodable {
         let run = kind.configuration
         self.init(Spectrum(of: sample), weightCount: weightCount)
         (teacherIsGiven, arePixels) = (run.teacher.isGiven, kind.valuesAreBounded)
+        if run.distil.readsResNet, !teacherIsGiven, run.data.whitening == 0, run.data.autoencoder.isEmpty,
+            run.network.canHaveSpectrum
+        {
+            waveSizes = Wave.spectrum(of: sample, run.network.exampleShape, bands: Self.spectrumBands)
+        }
         // Latents do not exist before the run, and their pictures say nothing about them.
         guard run.network.isForeign, run.data.autoencoder.isEmpty else { return }
         bounds = ValueLevels(sample).bounds.map { $0.map(Double.init) }

@@ -17,6 +17,10 @@ extension Regime {
             Rule(\.distil.coverageShare, "a third of the observables' strength") {
                 ($0[\.distil.observableShare] / 3).readable()
             },
+            Rule(\.network.spectrum, "patterns that are weak in the data are weak in the network's errors too") {
+                let deviation = $0[\.network.sigmaData]
+                return $0.fingerprint.waveSizes?.map { $0.map { gain(ofWave: $0 / deviation) } }
+            },
             // Otherwise matching holds a plain background just at black, where every ripple shows.
             Rule(\.network.studentRange, "from black to white") {
                 let data = $0.draft.data
@@ -33,6 +37,10 @@ extension Regime {
         // The student inherits the teacher's layers, and a step of the teacher costs a third of one through the ResNet.
         $0.teacherShare = 0.45
     }
+
+    /// `size` is a multiple of the data's deviation. As in a whitening, the weak waves are followed only in part. Strong ones are
+    /// left as they are, so that an edge stays a local matter.
+    private static func gain(ofWave size: Double) -> Double { pow(min(1, max(0.01, size)), 0.6).readable() }
 
     static let resNetLeads = "a pretrained ResNet leads, the more the smaller the teacher is"
 
@@ -69,12 +77,18 @@ extension Draft {
     /// A given teacher knows more than fewer pictures can tell.
     private static let fewestBesideGivenTeacher = 2000
 
+    /// The ResNet's time grows with the pixels, and the small networks of the rules do not. With more pixels than these, it would
+    /// leave a student fewer updates than any that has gained from it. 64 x 64 cost no more than 32 x 32, which it enlarges.
+    private var mostPixels: Int { max(64 * 64, Int(96 * 96 * budget.scale)) }
+
     /// Turns on the ResNet's features for so many pictures of this shape, where they can lead. They cannot hold the student to
     /// captions or to many conditions, and a GPU would have to wait for them.
     package mutating func useFeatures(for shape: ExampleShape, count: Int) {
         let network = run.network
         guard shape.gridSizes.count == 2, shape.gridSizes.allSatisfy({ $0 >= Self.leastSide }),
-            run.teacher.isGiven ? count >= Self.fewestBesideGivenTeacher : [nil, .grid].contains(givenType),
+            run.teacher.isGiven
+                ? count >= Self.fewestBesideGivenTeacher
+                : [nil, .grid].contains(givenType) && shape.gridSizes.reduce(1, *) <= mostPixels,
             run.launch.deviceChoice.isOwnKernels, run.data.autoencoder.isEmpty, run.distil.features.isEmpty,
             network.textChannels == 0, max(network.labelCount, network.numberCount) <= FeatureMatching.mostConditions
         else { return }

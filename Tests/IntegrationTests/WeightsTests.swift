@@ -161,6 +161,8 @@ extension ProgramTests {
                     "run.folder=\(sandbox.folder)/\(ranks)", "launch.ranks=\(ranks)", "teacher.steps=4",
                     "teacher.microbatches=4", "classifier.microbatches=4", "distil.microbatches=4",
                     "distil.featureShare=10", "distil.featureExamples=160", "network.studentRange=[-1, 1]",
+                    "network.type=grid", "network.attentionResolutions=[]", "network.patch=[2, 2]",
+                    "network.spectrum=[[1, 0.3]]",
                 ]
                 return try sandbox.start(
                     "dmd2",

@@ -76,6 +76,7 @@ import Testing
         var students = [("pictures", student(network, sigmas: [2.5, 0.5], nil, deviation: 0.1), [Float(2)])]
         var clustered = network
         (clustered.classes, clustered.conditional, clustered.clusters) = (1, false, 16)
+        clustered.spectrum = [[1, 0.3], [0.5, 0.1], [0.2]]
         students.append(("clusters", student(clustered, sigmas: [2.5, 0.5], nil, deviation: 0.1), []))
         (network.resolution, network.classes, network.conditional, network.numberCount) = (1, 1, false, 1)
         for (name, sizes, patch) in [("series", [2, 37], [2, 4]), ("maps", [9, 13], [2, 2])] {

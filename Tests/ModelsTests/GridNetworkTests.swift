@@ -28,9 +28,12 @@ struct GridNetworkTests {
 
     @Test(
         "Gradients are those of finite differences, for series, maps and volumes of odd sizes",
-        arguments: [([2, 37], [2, 4]), ([9, 13], [2, 2]), ([5, 6, 7, 2], [1, 2, 2, 2]), ([3], [1])])
+        arguments: [
+            ([2, 37], [2, 4]), ([9, 13], [2, 2]), ([13, 15], [2, 2]), ([5, 6, 7, 2], [1, 2, 2, 2]), ([3], [1]),
+        ])
     func gradients(sizes: [Int], patch: [Int]) {
-        let configuration = Self.network(sizes, patch: patch)
+        var configuration = Self.network(sizes, patch: patch)
+        if configuration.canHaveSpectrum { configuration.spectrum = [[1, 0.5, 0.1]] }
         #expect(configuration.faults.isEmpty)
         let network = configuration.makeBackbone()
         let (flat, shape) = (Shape(1, network.layout.elementCount), Shape(2, 1, 1, sizes.reduce(1, *)))

@@ -58,6 +58,25 @@ func thumbnail(sizes: [Int], place: Int) throws {
     #expect(found == expected)
 }
 
+@Test("The last features but one find a faint chessboard on a slope, in its square")
+func ripples() throws {
+    let shape = ExampleShape(arraySizes: [1, 16, 24])
+    let sample = Tensor((0..<2 * shape.count).map { $0 < shape.count ? -1 : 1 }, Shape(2, shape.count))
+    let values = (0..<shape.count).map { (place: Int) -> Float in
+        let (row, column) = place.quotientAndRemainder(dividingBy: 24)
+        let ripple: Float = (row + column).isMultiple(of: 2) ? 0.01 : -0.01
+        return Float(column) / 24 + (row >= 8 && column < 8 ? ripple : 0)
+    }
+    let layers = try ResNetFeatures(shape, sample: sample)(
+        Variable(Tensor(values, Shape(1, shape.count))), chances: [7])
+    let found = layers[layers.count - 2].value.reshaped(Shape(6, 4)).rows
+    for (square, features) in found.enumerated() {
+        // The slope passes the window as weak stripes. With equal weights they would have 0.083.
+        let expected: [Float] = [(Float(square % 3) * 8 + 3.5) / 24, 0, 0.00687, square == 3 ? 0.04 : 0]
+        #expect(zip(features, expected).allSatisfy { abs($0 - $1) < 1e-4 }, "\(features)")
+    }
+}
+
 @Test("The stem gives the results of the ResNet's own, also for a picture that it enlarges", arguments: [1, 2])
 func resNetStem(zoom: Int) throws {
     let (network, side) = (try ResNet18(), 11)

@@ -96,10 +96,12 @@ struct RecipeChoiceTests {
         #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN != lead)
         #expect(run.network.patch == (lead ? [2, 2] : [1, 1]) && (run.distil.studentLearningRate > 1e-3) == lead)
         #expect(run.network.studentRange == (lead ? [-1, 1] : []))
+        // These pictures are smooth ramps.
+        #expect(run.network.spectrum.map { [$0.first, $0.last] } == (lead ? [[1, 0.063]] : []))
     }
 
     @Test(
-        "An array of few grey levels counts as pictures, and one of measured values does not", arguments: [200, 5000])
+        "The ResNet leads for maps too, but only those of few grey levels count as pixels", arguments: [200, 5000])
     func featuresOfArrays(levels: Int) throws {
         let path = files.folder + "/data.npy"
         func numbers(_ rows: Range<Int>) -> [Float] {
@@ -108,7 +110,7 @@ struct RecipeChoiceTests {
         try DurableFolder.create(files.folder)
         try writeArrays(to: path, [("", [40, 28, 28], numbers)])
         let run = try chosen(for: path)
-        #expect((run.distil.featureShare > 0) == (levels == 200))
+        #expect(run.distil.featureShare > 0 && run.network.spectrum.isEmpty == (levels > 200))
         #expect((run.data.transform == .pixels && run.network.studentRange == [-1, 1]) == (levels == 200))
         #expect(try chosen(for: path, ["data.whitening=0.5"]).network.studentRange.isEmpty)
     }

@@ -157,6 +157,16 @@ struct RulesTests {
     }
 
     @Test(
+        "Large maps get the ResNet only with the time for it",
+        arguments: [(64, 1.0, true), (96, 10, true), (128, 10, false), (128, 20, true), (512, 60, false)])
+    func largeMaps(side: Int, minutes: Double, leads: Bool) {
+        var chosen = Draft(
+            draft(), Budget(seconds: 60 * minutes, cores: 2), givenKeys: [], schema: RunConfiguration.schema)
+        chosen.useFeatures(for: ExampleShape(arraySizes: [side, side]), count: 5000)
+        #expect(chosen.run.distil.readsResNet == leads)
+    }
+
+    @Test(
         "Pictures without classes get as many clusters as they can fill",
         arguments: [(1, 1000, 0), (1, 1024, 16), (1, 4000, 32), (1, 1_000_000, 64), (10, 50_000, 0)])
     func clusters(classes: Int, count: Int, expected: Int) {

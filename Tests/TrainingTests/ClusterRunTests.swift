@@ -43,7 +43,8 @@ struct ClusterRunTests {
         let hashes = try [(ranks: 1, stops: [4]), (2, [1, 4]), (4, [4])].map { ranks, stops in
             try withExtendedLifetime(TemporaryRun()) { run in
                 try stops.flatMap {
-                    try runAllStages(pictures(run, ["distil.studentUpdates=\($0)"]), ranks: ranks, upTo: .distil)
+                    let overrides = ["distil.studentUpdates=\($0)", "network.spectrum=[[1, 0.1]]"]
+                    return try runAllStages(pictures(run, overrides), ranks: ranks, upTo: .distil)
                 }.last
             }
         }

@@ -1,6 +1,6 @@
 """Feature matching in plain PyTorch, for `torch_dmd2.py --features`.
 
-It has the ResNet, the layers and the moments of dmd2. It leaves out the random shifts and the metric, so it errs in
+It has the ResNet, the layers and the moments of dmd2. It leaves out the random shifts, the ripples and the metric, so it errs in
 PyTorch's favour.
 """
 

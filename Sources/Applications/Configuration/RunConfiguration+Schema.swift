@@ -140,6 +140,12 @@ extension RunConfiguration: ConfigurationFile {
                 + "classes and draws at random; a power of two up to 64; 0 = none",
             before: 0),
         ConfigurationKey(
+            "network.spectrum", \.network.spectrum, .any,
+            "for a grid network on pictures or maps: the standard deviation of their cosine patterns (DCT-II), from the "
+                + "coarsest to the finest, as multiples of network.sigmaData. One list is for the mean of the channels, and one "
+                + "follows for each further cosine along them. Small numbers keep grain out of the samples; empty = all 1",
+            before: []),
+        ConfigurationKey(
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
             before: []),
         ConfigurationKey(

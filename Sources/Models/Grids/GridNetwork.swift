@@ -19,6 +19,7 @@ struct GridNetwork: Backbone {
     /// noise, which every sample then bears as the same fine pattern.
     private static let positionScale: Float = 0.06
 
+    private let spectrum: SpectralPreconditioning?
     private let timeScale: Float
     private let waveCount: Int
     private let patches: Selection, values: Selection
@@ -108,7 +109,7 @@ struct GridNetwork: Backbone {
             return Level(lattice, channels: channels)
         }
         (self.levels, waveCount) = (levels, configuration.channels)
-        timeScale = configuration.slowWaveScale
+        (timeScale, spectrum) = (configuration.slowWaveScale, SpectralPreconditioning(configuration))
         features = [Feature(channels: 2 * configuration.levelChannels.reduce(0, +), resolution: 1)]
         patches = Selection(grid.readPlaces, of: grid.valueCount)
         values = Selection(grid.writtenPlaces, of: grid.tokenCount * grid.writtenCount)
@@ -148,7 +149,9 @@ struct GridNetwork: Backbone {
             decoder.insert(blocks("model.dec.\(index)", level), at: 0)
         }
         (self.descents, self.encoder, self.ascents, self.decoder) = (descents, encoder, ascents, decoder)
-        offset = LinearLayer(&layout, "model.offset", inputs: first, outputs: grid.writtenCount, initializer: .zeros)
+        // The output means something else with a spectrum. Another name keeps the two kinds of weights apart.
+        let name = spectrum == nil ? "model.offset" : "model.spectral_offset"
+        offset = LinearLayer(&layout, name, inputs: first, outputs: grid.writtenCount, initializer: .zeros)
         gain = LinearLayer(&layout, "model.gain", inputs: first, outputs: grid.writtenCount, initializer: .zeros)
         self.layout = layout
     }
@@ -158,12 +161,13 @@ struct GridNetwork: Backbone {
         let sum = map(slowWaves(noiseLevels.map { $0 * timeScale }, channels: waveCount), others, weights)
         return Embedding(
             silu(captions.map { add(sum, $0(condition.captions, weights).summary) } ?? sum),
-            text: maps?(condition, weights))
+            text: maps?(condition, weights), noiseLevels: noiseLevels)
     }
 
     func callAsFunction(
         _ x: Variable, _ embedding: Embedding, features wanted: [Feature], wantsOutput: Bool, _ weights: BoundWeights
     ) -> [Variable] {
+        let (x, finished) = spectrum?(x, noiseLevels: embedding.noiseLevels) ?? (input: x, output: { $0 })
         let places = eachSample(scale(weights[positions], by: Self.positionScale), count: x.shape[0])
         let start = levels[0].image(convert(embedding.text.map { add(places, $0) } ?? places, to: weights.precision))
         var stream = input(levels[0].image(patches(x)), weights, adding: start)
@@ -190,7 +194,7 @@ struct GridNetwork: Backbone {
         func written(_ layer: LinearLayer) -> Variable {
             reshape(convert(values(layer(stream, weights)), to: .float32), x.shape)
         }
-        return found + [add(written(offset), multiply(written(gain), convert(x, to: .float32)))]
+        return found + [finished(add(written(offset), multiply(written(gain), convert(x, to: .float32))))]
     }
 }
 

@@ -21,9 +21,7 @@ package struct Wave: Sendable, Equatable, Codable {
     /// Those with the largest mean square, in that order, among the frequencies below `count`.
     package static func strongest(_ count: Int, in examples: [[Float]], sizes: [Int]) -> [Wave] {
         let bases = sizes.map { size in (0..<min(size, count)).flatMap { cosine($0, size: size) } }
-        let frequencies = sizes.reduce([[Int]()]) { before, size in
-            before.flatMap { first in (0..<min(size, count)).map { first + [$0] } }
-        }
+        let frequencies = Self.frequencies(below: sizes.map { min($0, count) })
         var moments = frequencies.map { _ in (mean: 0.0, square: 0.0) }
         for example in examples {
             // Each round transforms the first axis, and makes it the last.
@@ -46,10 +44,19 @@ package struct Wave: Sendable, Equatable, Codable {
     }
 
     package func pattern(sizes: [Int]) -> Denoiser.Pattern {
-        let direction = zip(frequencies, sizes).map(Self.cosine).reduce([Float(1)]) { before, axis in
+        Denoiser.Pattern(
+            direction: Self.direction(of: frequencies, sizes: sizes), mean: Float(mean), deviation: Float(deviation))
+    }
+
+    /// The last axis is the fastest.
+    static func frequencies(below limits: [Int]) -> [[Int]] {
+        limits.reduce([[]]) { before, limit in before.flatMap { first in (0..<limit).map { first + [$0] } } }
+    }
+
+    static func direction(of frequencies: [Int], sizes: [Int]) -> [Float] {
+        zip(frequencies, sizes).map(cosine).reduce([1]) { before, axis in
             before.flatMap { factor in axis.map { factor * $0 } }
         }
-        return Denoiser.Pattern(direction: direction, mean: Float(mean), deviation: Float(deviation))
     }
 
     private static func cosine(_ frequency: Int, size: Int) -> [Float] {

@@ -1,16 +1,17 @@
 package import DMDDiffusion
 package import DMDFiles
 package import DMDTensors
+import Glibc
 
 /// What the ``ResNet18`` sees in pictures and maps: each stage at each place, and then the means of all stages over a whole example.
-/// The last two layers are the example's mean colour and its thumbnail.
+/// The last layers are the example's mean colour, its finest ripples and its thumbnail.
 ///
 /// It sees each example shifted by a few random pixels, and mirrored beyond its edges. Otherwise the student would draw the grid
 /// of the ResNet's strides. Of more than three channels it sees three at a time, and fewer are repeated.
 package struct ResNetFeatures: FrozenFeatures {
     package let layers: [FeatureLayer]
 
-    private let network: ResNet18, stem: ResNetStem, thumbnail: Thumbnail
+    private let network: ResNet18, stem: ResNetStem, sums: [PixelSums]
     /// The place of each channel's first number, and what standardises the channel.
     private let channels: [(first: Int, mean: Float, factor: Float)]
     /// For each shift, the places of the rows and of the columns that the stem reads.
@@ -45,9 +46,9 @@ package struct ResNetFeatures: FrozenFeatures {
             let sides = axes.map { (stem.resultSide($0.size) + stride - 1) / stride }
             return FeatureLayer(places: sides[0] * sides[1], width: width, hasOneUnit: true)
         }
-        thumbnail = Thumbnail(shape, factors: channels.map(\.factor))
-        let wholes = [ResNet18.widths.reduce(0, +), 3, thumbnail.count]
-        layers = stages + wholes.map { FeatureLayer(places: 1, width: $0, hasOneUnit: true) }
+        sums = [.ripples(shape, factors: channels.map(\.factor)), .thumbnail(shape, factors: channels.map(\.factor))]
+        let wholes = [ResNet18.widths.reduce(0, +), 3].map { FeatureLayer(places: 1, width: $0, hasOneUnit: true) }
+        layers = stages + wholes + sums.map(\.layer)
     }
 
     package func callAsFunction(_ examples: Variable, chances: [Int]) -> [Variable] {
@@ -56,7 +57,8 @@ package struct ResNetFeatures: FrozenFeatures {
             Shape(chances.count, rows[0].count, columns[0].count, 3))
         let stages = network.stages(after: stem(pictures))
         let means = stages.map(meanOfPixels)
-        return stages + [means.dropFirst().reduce(means[0], concatenate), meanOfPixels(pictures), thumbnail(examples)]
+        return stages + [means.dropFirst().reduce(means[0], concatenate), meanOfPixels(pictures)]
+            + sums.map { $0(examples) }
     }
 
     private func picture(of example: [Float], chance: Int) -> Observation {
@@ -87,37 +89,66 @@ package struct ResNetFeatures: FrozenFeatures {
     }
 }
 
-/// The sums of an example's standardised numbers in coarse squares. They tell where things lie, which the ResNet's layers do not:
-/// all their places count alike.
-private struct Thumbnail {
-    let count: Int
+/// Weighted sums of an example's standardised numbers, which tell what the ResNet cannot.
+private struct PixelSums {
+    let layer: FeatureLayer
 
-    /// For each number of an example, what standardises its channel.
-    private let factors: Tensor
-    private let squares: Selection
+    private typealias Term = (place: Int, weight: Float, sum: Int)
+    private let terms: Selection, weights: Tensor, sums: Selection
 
-    /// An example with more channels than this loses the last ones.
-    private static let mostNumbers = 256
-
-    /// `factors` has one for each channel.
-    init(_ shape: ExampleShape, factors: [Float]) {
-        let (width, channels) = (shape.gridSizes[1], shape.channelPlaces.prefix(Self.mostNumbers))
-        var side = 1
-        var sides: [Int] { shape.gridSizes.map { ($0 + side - 1) / side } }
-        while sides.reduce(channels.count, *) > Self.mostNumbers { side += 1 }
-        let (rows, columns) = (sides[0], sides[1])
-        var (targets, weights) = ([Int?](repeating: nil, count: shape.count), [Float](repeating: 0, count: shape.count))
-        for (channel, places) in channels.enumerated() {
-            for (pixel, place) in places.enumerated() {
-                targets[place] = (channel * rows + pixel / width / side) * columns + pixel % width / side
-                weights[place] = factors[channel]
-            }
-        }
-        count = channels.count * rows * columns
-        (self.factors, squares) = (Tensor(weights, Shape(1, shape.count)), Selection(targets, of: count).transposed)
+    private init(_ all: [Term], _ shape: ExampleShape, places: Int, width: Int) {
+        layer = FeatureLayer(places: places, width: width, hasOneUnit: true)
+        (terms, weights) = (Selection(all.map(\.place), of: shape.count), Tensor(all.map(\.weight), Shape(all.count)))
+        sums = Selection(all.map(\.sum), of: places * width).transposed
     }
 
     func callAsFunction(_ examples: Variable) -> Variable {
-        squares(multiply(examples, reshape(eachSample(Variable(factors), count: examples.shape[0]), examples.shape)))
+        sums(multiply(terms(examples), eachSample(Variable(weights), count: examples.shape[0])))
+    }
+
+    /// The sums in coarse squares. They tell where things lie, while all places of the ResNet's layers count alike. It has at most
+    /// 256 numbers, so it can lose the last channels. `factors` has one for each channel.
+    static func thumbnail(_ shape: ExampleShape, factors: [Float]) -> Self {
+        let mostNumbers = 256
+        let (width, channels) = (shape.gridSizes[1], shape.channelPlaces.prefix(mostNumbers))
+        var side = 1
+        var sides: [Int] { shape.gridSizes.map { ($0 + side - 1) / side } }
+        while sides.reduce(channels.count, *) > mostNumbers { side += 1 }
+        let (rows, columns) = (sides[0], sides[1])
+        let terms = channels.enumerated().flatMap { channel, places in
+            places.enumerated().map { pixel, place -> Term in
+                (place, factors[channel], (channel * rows + pixel / width / side) * columns + pixel % width / side)
+            }
+        }
+        return Self(terms, shape, places: 1, width: channels.count * rows * columns)
+    }
+
+    /// For each channel in squares of about 8 pixels: the mean, the strength of the finest stripes in both directions, and that
+    /// of a chessboard. A network with patches of 2 x 2 drifts towards these patterns, and the ResNet's strides hide them.
+    static func ripples(_ shape: ExampleShape, factors: [Float]) -> Self {
+        // The means set the layer's ridge, and so limit how hard a faint ripple is pulled.
+        let (side, mostChannels, rippleGain) = (8, 16, Float(4))
+        let (sizes, channels) = (shape.gridSizes, shape.channelPlaces.prefix(mostChannels))
+        let counts = sizes.map { max(1, $0 / side) }
+        // Hann's window keeps edges and slopes out of the ripples.
+        let axes = zip(sizes, counts).map { size, count in
+            (0..<size).map { pixel in
+                let turns = (Float(pixel) + 0.5) * Float(count) / Float(size)
+                return (square: Int(turns), weight: (1 - cos(2 * .pi * turns)) * Float(count) / Float(size))
+            }
+        }
+        var terms: [Term] = []
+        for (channel, places) in channels.enumerated() {
+            for (pixel, place) in places.enumerated() {
+                let (row, column) = pixel.quotientAndRemainder(dividingBy: sizes[1])
+                let square = axes[0][row].square * counts[1] + axes[1][column].square
+                let weight = factors[channel] * axes[0][row].weight * axes[1][column].weight
+                let ripples = [row, column, row + column].map { $0.isMultiple(of: 2) ? rippleGain : -rippleGain }
+                for (pattern, gain) in ([1] + ripples).enumerated() {
+                    terms.append((place, gain * weight, (square * channels.count + channel) * 4 + pattern))
+                }
+            }
+        }
+        return Self(terms, shape, places: counts[0] * counts[1], width: 4 * channels.count)
     }
 }

@@ -115,6 +115,10 @@ extension Array: ConfigurationValue where Element: ConfigurationListElement {
     package func withPaths(_ place: (String) -> String) -> Self { map { $0.withPaths(place) } }
 }
 
+extension Array: ConfigurationListElement where Element: ConfigurationListElement {
+    package static var plural: String { "lists of \(Element.plural)" }
+}
+
 /// A value that is one of a few words.
 extension ConfigurationValue where Self: RawRepresentable<String> {
     package init?(node: Node) {
