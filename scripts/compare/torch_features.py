@@ -1,7 +1,7 @@
 """Feature matching in plain PyTorch, for `torch_dmd2.py --features`.
 
-It has the ResNet, the layers and the moments of dmd2. It leaves out the random shifts, the ripples and the metric, so it errs in
-PyTorch's favour.
+It has the ResNet, the layers and the moments of dmd2. It leaves out the random shifts, the ripples and the metric, so
+it errs in PyTorch's favour.
 """
 
 from pathlib import Path
