@@ -11,6 +11,12 @@ import Testing
 struct NetworkDeviceTests {
     private static let device = Result { try Device(plugin: InstalledPlugin.cpu.path) }
 
+    private static var gridWithSpectrum: NetworkConfiguration {
+        var network = NetworkConfiguration(backbone: .grid, attentionResolutions: [])
+        network.spectrum = [[1, 0.3]]
+        return network
+    }
+
     /// The denoised images, and the gradients of input and weights.
     private func results(_ denoiser: Denoiser, _ weights: NetworkWeights, step: Int) -> [(name: String, Tensor)] {
         let stream = RandomStream(seed: 3, purpose: .teacherNoise)
@@ -31,6 +37,7 @@ struct NetworkDeviceTests {
         arguments: [
             NetworkConfiguration(backbone: .ncsnpp),
             NetworkConfiguration(backbone: .dit, channels: 32, channelMultipliers: [1], attentionResolutions: []),
+            gridWithSpectrum,
         ])
     func network(_ configuration: NetworkConfiguration) throws {
         let denoiser = Denoiser(configuration)

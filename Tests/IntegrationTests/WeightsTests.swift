@@ -153,21 +153,27 @@ extension ProgramTests {
             #expect(sandbox.liveProcesses.isEmpty)
         }
 
-        @Test("With feature matching, one and four ranks end with the same weights, though one of the four is killed")
-        func killedRankWithFeatures() async throws {
+        @Test(
+            "With feature matching, one and four ranks end with the same weights, though one of the four is killed",
+            arguments: [
+                [],
+                [
+                    "network.type=grid", "network.attentionResolutions=[]", "network.patch=[2, 2]",
+                    "network.spectrum=[[1, 0.3]]",
+                ],
+            ] as [[String]])
+        func killedRankWithFeatures(network: [String]) async throws {
             let sandbox = try Sandbox()
             func start(ranks: Int) throws -> StartedProgram {
                 let settings = [
                     "run.folder=\(sandbox.folder)/\(ranks)", "launch.ranks=\(ranks)", "teacher.steps=4",
                     "teacher.microbatches=4", "classifier.microbatches=4", "distil.microbatches=4",
                     "distil.featureShare=10", "distil.featureExamples=160", "network.studentRange=[-1, 1]",
-                    "network.type=grid", "network.attentionResolutions=[]", "network.patch=[2, 2]",
-                    "network.spectrum=[[1, 0.3]]",
                 ]
                 return try sandbox.start(
                     "dmd2",
                     ["run", sandbox.configuration, "--until", "distil", "--print-weights-hash"]
-                        + settings.flatMap { ["--set", $0] })
+                        + (settings + network).flatMap { ["--set", $0] })
             }
             let reference = try await sandbox.finish(start(ranks: 1))
             #expect(

@@ -37,27 +37,30 @@ struct SpectralPreconditioning {
 
     /// The input of G, and the way from its output to F. `noiseLevels` are c_noise, and the output is float32.
     func callAsFunction(_ x: Variable, noiseLevels: [Float]) -> (input: Variable, output: (Variable) -> Variable) {
-        let shape = Shape(x.shape[0], across.size, down.size, 1)
-        func factors(_ factor: (_ sigma: Float, _ gain: Float, _ variance: Float) -> Float) -> Variable {
-            let all = Tensor(uninitialized: shape)
-            gains.withUnsafeBufferPointer { gains in
-                for (sample, level) in noiseLevels.enumerated() {
-                    let (sigma, row, d) = (exp(4 * level), all.pointer + sample * gains.count, sigmaData)
-                    for wave in gains.indices {
-                        row[wave] = factor(sigma, gains[wave], sigma * sigma + gains[wave] * gains[wave] * d * d)
-                    }
+        let (a, b, size) = factors(at: noiseLevels)
+        let given = waves(of: convert(x, to: .float32))
+        func output(_ y: Variable) -> Variable {
+            reshape(examples(of: add(multiply(given, b), multiply(waves(of: y), size))), x.shape)
+        }
+        return (convert(reshape(examples(of: multiply(given, a)), x.shape), to: x.value.elementType), output)
+    }
+
+    /// a, b and g a for each wave of each sample.
+    private func factors(at noiseLevels: [Float]) -> (a: Variable, b: Variable, size: Variable) {
+        let (shape, d) = (Shape(noiseLevels.count, across.size, down.size, 1), sigmaData)
+        let (a, b, size) = (Tensor(uninitialized: shape), Tensor(uninitialized: shape), Tensor(uninitialized: shape))
+        gains.withUnsafeBufferPointer { gains in
+            for (sample, level) in noiseLevels.enumerated() {
+                let (s, first) = (exp(4 * level), sample * gains.count)
+                let (a, b, size) = (a.pointer + first, b.pointer + first, size.pointer + first)
+                for (wave, g) in gains.enumerated() {
+                    let v = s * s + g * g * d * d
+                    (a[wave], b[wave]) = (((s * s + d * d) / v).squareRoot(), s * d * (g * g - 1) / v)
+                    size[wave] = g * a[wave]
                 }
             }
-            return Variable(all)
         }
-        let (given, d) = (waves(of: convert(x, to: .float32)), sigmaData)
-        let input = multiply(given, factors { sigma, _, variance in ((sigma * sigma + d * d) / variance).squareRoot() })
-        func output(_ y: Variable) -> Variable {
-            let skip = factors { sigma, gain, variance in sigma * d * (gain * gain - 1) / variance }
-            let size = factors { sigma, gain, variance in gain * ((sigma * sigma + d * d) / variance).squareRoot() }
-            return reshape(examples(of: add(multiply(given, skip), multiply(waves(of: y), size))), x.shape)
-        }
-        return (convert(reshape(examples(of: input), x.shape), to: x.value.elementType), output)
+        return (Variable(a), Variable(b), Variable(size))
     }
 
     private func waves(of examples: Variable) -> Variable {
