@@ -93,7 +93,8 @@ public final class Distillation {
         updatesStudent: Bool
     ) throws(DMDError) -> Gradients {
         let known = try network.condition(labels: labels, numbers: numbers)
-        let real = try network.tensor(images, count: labels.count)
+        let pictures = try network.tensor(images, count: labels.count)
+        let real = network.configuration.learntShades?.numbers(of: pictures) ?? pictures
         guard index >= 0 else { throw .argument("step \(index) is not valid; steps count from 0") }
         guard firstImage >= 0 else { throw .argument("image \(firstImage) is not valid; images count from 0") }
         return try Threads.compute {

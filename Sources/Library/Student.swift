@@ -216,9 +216,8 @@ public struct Student: Sendable {
         of condition: Condition, seed: UInt64, progress: (Int) -> Void = { _ in }
     ) throws(DMDError) -> Images {
         try Threads.compute {
-            let denoiser = network.denoiser
-            let sampler = StudentSampler(denoiser: denoiser, sigmas: sigmas)
-            return makeImages(denoiser, condition, seed: seed, decoder, progress: progress) { condition, noise in
+            let sampler = StudentSampler(denoiser: network.denoiser, sigmas: sigmas)
+            return makeImages(network, condition, seed: seed, decoder, progress: progress) { condition, noise in
                 sampler.sample(weights, condition: condition, noise: noise)
             }
         }.checked()
@@ -241,13 +240,14 @@ public struct Student: Sendable {
 
 /// Makes images in batches, and turns each into pictures if there is a decoder. `progress` gets the number of images so far.
 func makeImages(
-    _ denoiser: Denoiser, _ condition: Condition, seed: UInt64, _ decoder: PictureDecoder?,
+    _ network: Network, _ condition: Condition, seed: UInt64, _ decoder: PictureDecoder?,
     progress: (Int) -> Void, sample: BatchedDrawing.Generator
 ) -> Images {
+    let (denoiser, shades) = (network.denoiser, network.configuration.learntShades)
     var (values, shape) = ([Float](), denoiser.imageShape)
     let drawing = BatchedDrawing(denoiser, seed: seed, purpose: .evaluationNoise, batch: 32)
     drawing.forEachBatch(of: condition, sample) { range, images in
-        let pictures = decoder?.autoencoder.decode(images) ?? images
+        let pictures = decoder?.autoencoder.decode(images) ?? shades?.pictures(of: Variable(images)).value ?? images
         shape = (pictures.shape[1], pictures.shape[2], pictures.shape[3])
         values += pictures.elements
         progress(range.upperBound)

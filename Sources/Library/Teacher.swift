@@ -94,13 +94,14 @@ public struct Teacher: Sendable {
         sampler.isWanted = isWanted
         return try Threads.compute {
             let denoiser = network.denoiser
-            return makeImages(denoiser, condition, seed: seed, decoder, progress: progress) { condition, noise in
+            return makeImages(network, condition, seed: seed, decoder, progress: progress) { condition, noise in
                 sampler.sample(denoiser, weights, noise: noise(0), condition: condition)
             }
         }.checked()
     }
 
-    /// Removes the noise from images. `sigmas` are the noise levels, one for each image.
+    /// Removes the noise from images. `sigmas` are the noise levels, one for each image. The images are in the network's own numbers,
+    /// which differ from pictures if it has an autoencoder or `network.shades`.
     ///
     /// Throws: if the images, the labels or the noise levels do not fit the network or each other.
     public func denoised(

@@ -50,6 +50,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     }
     private var waveGains: [[Double]]?
 
+    /// The ranges `[least, most]` of the ``Shades`` that its pictures have, from -1 to 1; empty: all.
+    package var shades: [[Double]] {
+        get { shadeRanges ?? [] }
+        set { shadeRanges = newValue.isEmpty ? nil : newValue }
+    }
+    private var shadeRanges: [[Double]]?
+
     /// Numbers that enter the network with each image, such as an energy and an angle; 0: none.
     package var numberCount: Int
 

@@ -110,7 +110,7 @@ extension NetworkConfiguration {
         if !isForeign, let (key, _) = ownStart.first(where: \.1) {
             return [NetworkFault("network.\(key)", "is for an ONNX file or a UNet2DModel; leave it out")]
         }
-        if let fault = spectrumFault ?? baselineFault { return [fault] }
+        if let fault = spectrumFault ?? shadesFault ?? baselineFault { return [fault] }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }

@@ -110,7 +110,8 @@ package struct Recipe {
             throw CommandFailure(.badData, "\(source): no example can be read; see dmd2 data check")
         }
         let weightCount = Denoiser(run.network).layout.parameterCount
-        var found = Fingerprint(of: sample.examples, run.kind, weightCount: weightCount)
+        var found = Fingerprint(
+            of: sample.examples, run.kind, weightCount: weightCount, findsShades: !givenKeys.contains("network.shades"))
         found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
         fingerprint = found
         Choices(for: draft, found, run.kind).apply(to: &draft)
@@ -119,6 +120,14 @@ package struct Recipe {
             draft.notes.append(
                 "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
             )
+        }
+        if run.network.shades.count > 1 {
+            let ranges = run.network.shades.map { ends in
+                Set(ends.map { UInt8(sampleOf: Float($0)) }).sorted().map(String.init).joined(separator: " to ")
+            }
+            draft.notes.append(
+                "the pictures are masked, so samples get only the shades \(ranges.joined(separator: " and ")) of 255; "
+                    + "--set 'network.shades=[]' allows all")
         }
         try refuse(
             RunConfiguration.relations.compactMap { relation in relation.problem(run).map { (relation.key, $0) } })

@@ -31,14 +31,25 @@ package struct Fingerprint: Sendable, Encodable {
     /// The root mean square of waves, laid out as `network.spectrum`. It is only measured if the network can have one.
     package var waveSizes: [[Double]]?
 
+    /// Those of `network.shades`, if grey picture files have a mask. All else is measured in the numbers that follow from them.
+    package var shades: [[Double]]?
+
     private static let spectrumBands = 12
 
     package init(_ spectrum: Spectrum, weightCount: Int) { (self.spectrum, self.weightCount) = (spectrum, weightCount) }
 
-    /// Measures some examples, which are in the networks' numbers.
-    package init(of sample: [[Float]], _ kind: any DataKind, weightCount: Int) {
+    /// Measures some examples, which are in the networks' numbers, except for any `network.shades`. It looks for these if it `findsShades`.
+    package init(of sample: [[Float]], _ kind: any DataKind, weightCount: Int, findsShades: Bool = true) {
         let run = kind.configuration
+        var network = run.network
+        if findsShades, run.distil.readsResNet, !run.teacher.isGiven, kind.valuesAreBounded, kind.isPrepared,
+            network.exampleShape.channelCount == 1
+        {
+            network.shades = Self.maskedShades(in: sample)
+        }
+        let sample = network.learntShades.map { shades in sample.map { $0.map(shades.number) } } ?? sample
         self.init(Spectrum(of: sample), weightCount: weightCount)
+        shades = network.shades.isEmpty ? nil : network.shades
         (teacherIsGiven, arePixels) = (run.teacher.isGiven, kind.valuesAreBounded)
         if run.distil.readsResNet, !teacherIsGiven, run.data.whitening == 0, run.data.autoencoder.isEmpty,
             run.network.canHaveSpectrum
@@ -52,6 +63,14 @@ package struct Fingerprint: Sendable, Encodable {
         if waveCount > 0, shape.gridSizes.count == 2, !run.network.hasMapConditions {
             waves = Wave.strongest(waveCount, in: sample, sizes: shape.sizes)
         }
+    }
+
+    /// Empty without a mask. Six decimals tell the levels of 16 bits apart.
+    private static func maskedShades(in pictures: [[Float]]) -> [[Double]] {
+        var survey = Shades.Survey()
+        for shade in pictures.joined() { survey.add((1e6 * Double(min(1, max(-1, shade)))).rounded() / 1e6) }
+        let ranges = survey.ranges(within: -1...1)
+        return ranges.count > 1 ? ranges.map { [$0.lowerBound, $0.upperBound] } : []
     }
 }
 

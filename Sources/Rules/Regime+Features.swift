@@ -17,6 +17,9 @@ extension Regime {
             Rule(\.distil.coverageShare, "a third of the observables' strength") {
                 ($0[\.distil.observableShare] / 3).readable()
             },
+            Rule(\.network.shades, "the pictures have a mask, and lack the shades next to it") {
+                $0.fingerprint.shades
+            },
             Rule(\.network.spectrum, "patterns that are weak in the data are weak in the network's errors too") {
                 let deviation = $0[\.network.sigmaData]
                 return $0.fingerprint.waveSizes?.map { $0.map { gain(ofWave: $0 / deviation) } }

@@ -70,6 +70,8 @@ struct RecipeChoiceTests {
         let sizes: [[Int]]
         var minutes = 10.0
         var overrides: [String] = []
+        /// Darker pixels are black.
+        var darkest: UInt8 = 0
     }
 
     @Test(
@@ -96,8 +98,19 @@ struct RecipeChoiceTests {
         #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN != lead)
         #expect(run.network.patch == (lead ? [2, 2] : [1, 1]) && (run.distil.studentLearningRate > 1e-3) == lead)
         #expect(run.network.studentRange == (lead ? [-1, 1] : []))
+        #expect(run.network.shades.isEmpty)
         // These pictures are smooth ramps.
         #expect(run.network.spectrum.map { [$0.first, $0.last] } == (lead ? [[1, 0.063]] : []))
+    }
+
+    @Test("Masked pictures keep to their shades, and the other rules see them with the gap closed")
+    func shadesOfPictures() throws {
+        var album = Album(sizes: [[32, 32]], darkest: 102)
+        let masked = try chosen(for: album).network
+        album.overrides = ["network.shades=[]"]
+        let plain = try chosen(for: album).network
+        #expect(masked.shades == [[-1, -1], [-0.2, 1]] && plain.shades.isEmpty)
+        #expect(masked.sigmaData < 0.8 * plain.sigmaData)
     }
 
     @Test(
@@ -132,6 +145,7 @@ struct RecipeChoiceTests {
         for number in 0..<10 {
             let size = album.sizes[number % album.sizes.count]
             let samples = (0..<size[0] * size[1]).map { UInt8(($0 / size[1] + 20 * number) % 256) }
+                .map { $0 < album.darkest ? 0 : $0 }
             try AtomicFile.write(
                 PNGFile.encode(Raster(width: size[1], height: size[0], channels: 1, samples: samples)),
                 to: "\(files.folder)/\(number).png")

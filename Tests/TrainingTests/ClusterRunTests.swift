@@ -1,6 +1,7 @@
 import DMDApplications
 import DMDCommunication
 import DMDCoordination
+import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDModels
@@ -73,6 +74,18 @@ struct ClusterRunTests {
             members.reduce(0) { $0 + brightness[$1] } / Float(members.count)
         }
         #expect(means.count { $0 > 0 } == 1 && means.count { $0 < -0.4 } == 7, "\(means)")
+    }
+
+    @Test("With network.shades, the prepared examples have no gap, and become the pictures again")
+    func shades() throws {
+        let run = TemporaryRun()
+        let configuration = try pictures(run, ["network.shades=[[-0.9, -0.6], [0.5, 0.9]]"])
+        _ = try runAllStages(configuration, upTo: .distil)
+        let (kind, files) = (configuration.kind, try configuration.kind.open())
+        let numbers = try kind.openPreparedData().examples([0, 1, 2]).batch.images
+        let expected = try files.examples([0, 1, 2]).pixels
+        #expect(zip(numbers.elements, expected).allSatisfy { abs($0 - $1) < 0.6 && $0 != $1 })
+        #expect(try zip(kind.pictures(of: numbers).elements, expected).allSatisfy { abs($0 - $1) < 1e-5 })
     }
 
     @Test(

@@ -146,6 +146,11 @@ extension RunConfiguration: ConfigurationFile {
                 + "follows for each further cosine along them. Small numbers keep grain out of the samples; empty = all 1",
             before: []),
         ConfigurationKey(
+            "network.shades", \.network.shades, .any,
+            "for a grid network on picture files: the ranges of the shades that the pictures have, from -1 (black) to 1 (white), "
+                + "such as [[-1, -1], [0.2, 1]] for bright pictures with a black mask. Samples have no others; empty = all",
+            before: []),
+        ConfigurationKey(
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
             before: []),
         ConfigurationKey(

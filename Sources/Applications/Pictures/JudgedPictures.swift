@@ -38,7 +38,7 @@ struct JudgedPictures: JudgedData {
         captions = network.readsCaptions ? indices.map { [all = images.source.captions] in all[$0] } : nil
         classes = network.conditional && network.classes <= 100 ? network.classes : 0
 
-        let some = try images.gather(indices.spread(atMost: autoencoder == nil ? 100 : 16)).images
+        let some = try images.gather(indices.spread(atMost: configuration.data.autoencoder.isEmpty ? 100 : 16)).images
         let sample = autoencoder?.decode(some) ?? some
         shape = ExampleShape(pictureSide: sample.shape[1], width: sample.shape[2], channels: sample.shape[3])
         examiner = try Examiner(

@@ -27,6 +27,11 @@ let pictureRelations: [ConfigurationRelation<RunConfiguration>] = [
         $0.network.width == 0 || $0.mayHavePictureFiles
             ? nil : "is for the picture files of a folder, a tar or a zip file in data.source; leave it out"
     },
+    ConfigurationRelation("network.shades", ["data.source", "data.autoencoder"]) {
+        $0.network.shades.isEmpty || $0.kind is any PictureKind && $0.mayHavePictureFiles && $0.data.autoencoder.isEmpty
+            ? nil
+            : "is for the picture files of a folder, a tar or a zip file, without an autoencoder; leave it out"
+    },
     ConfigurationRelation("data.labels", ["data.source"]) {
         $0.data.labels.isEmpty || $0.readsPictureFiles ? nil : "goes with an IDX file in data.source; leave it out"
     },
@@ -107,6 +112,7 @@ extension PictureKind {
         let (data, network) = (configuration.data, configuration.network)
         var origin = ["captions.sha256": source.captionsSHA256, "resolution": String(network.resolution)]
         if network.width > 0 { origin["width"] = String(network.width) }
+        if !network.shades.isEmpty { origin["shades"] = "\(network.shades)" }
         if !data.autoencoder.isEmpty {
             let path = try autoencoderPath(data.autoencoder)
             origin["autoencoder.sha256"] = try RunCache(configuration).sha256(of: "autoencoder", at: path) {

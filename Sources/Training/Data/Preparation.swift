@@ -2,8 +2,9 @@ package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 package import DMDFiles
-import DMDModels
+package import DMDModels
 package import DMDPublished
+package import DMDTensors
 
 /// The conversion of a run's data before it trains: pictures become small squares or latents, arrays are transformed,
 /// texts are encoded. So training never waits for a picture, and needs neither autoencoder nor text encoders in memory.
@@ -56,10 +57,15 @@ package struct UnpreparedData: ErrorWithExitStatus {
     }
 }
 
+extension Shades: Autoencoder {
+    package func encode(_ images: Tensor, noise: (Shape) -> Tensor) -> Tensor { numbers(of: images) }
+    package func decode(_ latents: Tensor) -> Tensor { pictures(of: Variable(latents)).value }
+}
+
 extension RunConfiguration {
-    /// The autoencoder; nil if the networks learn the pictures themselves.
+    /// That of `data.autoencoder`, or the curve of `network.shades`; nil if the networks learn the pictures themselves.
     package func loadAutoencoder() throws -> (any Autoencoder)? {
-        data.autoencoder.isEmpty ? nil : try openAutoencoder(data.autoencoder)
+        data.autoencoder.isEmpty ? network.learntShades : try openAutoencoder(data.autoencoder)
     }
 
     /// What turns latents into pictures for `distil.features`. Nil without latents, or if their autoencoder is a large one.

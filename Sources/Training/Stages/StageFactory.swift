@@ -110,11 +110,12 @@ package struct StageFactory {
     private func features(_ images: TrainingImages) throws -> any FrozenFeatures {
         let decoder = try configuration.loadFeatureDecoder()
         guard configuration.distil.features.isEmpty else {
-            let decoding = try kind.decodingToUnits(of: images.source)
+            let (decoding, shades) = (try kind.decodingToUnits(of: images.source), configuration.network.learntShades)
             return DecodedFeatures(try FeatureGraph(path: configuration.distil.features)) { examples in
                 if let decoding { return Observation.ofSamples(examples) { example, _ in decoding(example) } }
                 // Pictures get their channels first, as in PyTorch.
-                return reorderAxes(decoder?.pictures(of: examples) ?? examples, [2, 0, 1])
+                return reorderAxes(
+                    decoder?.pictures(of: examples) ?? shades?.pictures(of: examples) ?? examples, [2, 0, 1])
             }
         }
         let observables = observables ?? kind.observables(of: images.source, sample: [])

@@ -294,6 +294,13 @@ extension ArrayTransform {
     package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
         if case .unchanged(let levels) = scaling { return levels.observe }
         guard case .columns(let curves) = scaling else { return nil }
+        // No gradient leads over a gap, so it could not move the edge of a mask.
+        if curves.areMaskedPixels {
+            let white = Float(Self.whiteInSigmaData) * sigmaData
+            return decoding { row in
+                (row.map { min(max($0, -white), white) / sigmaData }, row.map { abs($0) < white ? 1 / sigmaData : 0 })
+            }
+        }
         let units = curves.channelDeviations(ExampleShape(arraySizes: sizes))
         return decoding { curves.warpedValues($0, sigmaData: sigmaData, units: units, rounds: true) }
     }

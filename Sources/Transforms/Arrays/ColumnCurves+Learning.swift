@@ -1,4 +1,5 @@
 import DMDFiles
+import DMDModels
 import Foundation
 
 extension ColumnCurves {
@@ -56,24 +57,40 @@ extension ColumnCurves {
         (self.columns, self.segments) = (Packed(columns), Packed(segments))
     }
 
-    /// One straight line for all numbers, from the least value of `all` examples to the greatest. So a shape has the same numbers
-    /// wherever it lies.
+    /// One curve for all numbers, so that a shape has the same numbers wherever it lies. It is a straight line from the least value of
+    /// `all` examples to the greatest, unless they have the ``Shades`` of masked pictures.
     init(pixelsLike sample: [[Double]], all: (_ visit: ([Double]) -> Void) throws -> Void) rethrows {
         let width = sample[0].count
         let scale = ColumnScale(sorted: sample.prefix(max(1, (1 << 18) / width)).joined().sorted())
-        var survey = Survey(scale: scale, ranks: [])
-        try all { example in for value in example { survey.add(value) } }
+        var (survey, shades) = (Survey(scale: scale, ranks: []), Shades.Survey())
+        try all { example in
+            for value in example {
+                survey.add(value)
+                shades.add(value)
+            }
+        }
         let (white, stepsPerUnit) = (ArrayTransform.whiteInSigmaData, survey.rounding.stepsPerUnit)
-        let line = Segment(start: -white, end: white, low: survey.least, high: survey.most)
-        segments = Packed(Array(repeating: line, count: width))
+        let curve = Shades(shades.ranges(within: survey.least...survey.most)).pieces.map { shades, numbers in
+            Segment(
+                start: white * numbers.lowerBound, end: white * numbers.upperBound, low: shades.lowerBound,
+                high: shades.upperBound)
+        }
+        segments = Packed(Array(repeatElement(curve, count: width).joined()))
         columns = Packed(
-            (0..<Int32(width)).map { Column(first: $0, last: $0, stepsPerUnit: stepsPerUnit, floor: 0, scale: scale) })
+            (0..<width).map { place in
+                let (first, last) = (Int32(place * curve.count), Int32((place + 1) * curve.count - 1))
+                return Column(first: first, last: last, stepsPerUnit: stepsPerUnit, floor: 0, scale: scale)
+            })
     }
 
     var arePixels: Bool {
         let white = ArrayTransform.whiteInSigmaData
-        return segments.numbers.allSatisfy { $0.start == -white && $0.end == white }
+        return columns.numbers.allSatisfy {
+            segments.numbers[Int($0.first)].start == -white && segments.numbers[Int($0.last)].end == white
+        }
     }
+
+    var areMaskedPixels: Bool { segments.numbers.count > width && arePixels }
 }
 
 extension ArrayTransform {

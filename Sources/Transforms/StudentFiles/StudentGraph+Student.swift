@@ -36,8 +36,9 @@ extension StudentGraph {
         guard let all = numbers(network, weights, sigmas: sigmas, transform, conditions, noise) else { return nil }
         // The transform looks numbers up in tables, which a NaN must not reach.
         let areFinite = all.isFinite
+        let finite = areFinite.choosing(all, else: 0)
         var values = transform.decoded(
-            areFinite.choosing(all, else: 0), conditions, sigmaData: Float(network.sigmaData))
+            network.learntShades?.pictures(of: finite) ?? finite, conditions, sigmaData: Float(network.sigmaData))
         if let host {
             let whole = conditions.converted(toFloat64: values.isFloat64)
             values = (values / whole)[host.places].converted(toFloat64: false)
@@ -84,6 +85,20 @@ extension StudentGraph {
         }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
+    }
+}
+
+extension Shades {
+    fileprivate func pictures(of numbers: GraphValue) -> GraphValue {
+        func shades(in piece: Piece) -> GraphValue {
+            let (low, high) = (Float(piece.shades.lowerBound), Float(piece.shades.upperBound))
+            let (start, width) = (Float(piece.numbers.lowerBound), piece.numbers.upperBound - piece.numbers.lowerBound)
+            return ((numbers - start) * (width > 0 ? (high - low) / Float(width) : 0) + low).atLeast(low).atMost(high)
+        }
+        return zip(pieces, pieces.dropFirst()).reduce(shades(in: pieces[0])) { below, pair in
+            let middle = Float((pair.0.numbers.upperBound + pair.1.numbers.lowerBound) / 2)
+            return (numbers - middle).step.choosing(shades(in: pair.1), else: below)
+        }
     }
 }
 
