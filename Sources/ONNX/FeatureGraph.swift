@@ -33,7 +33,10 @@ package final class FeatureGraph: FrozenFeatures {
         try graph.checkOperators()
         guard let input = graph.inputs.first, graph.inputs.count == 1, input.type == .float32,
             input.declaredSizes == [nil] + input.sizes
-        else { throw ONNXError.badExport("it must have one input: any number of float32 examples of fixed sizes") }
+        else {
+            throw ONNXError.badExport(
+                "it must have one float32 input, whose batch size is free and whose other sizes are fixed")
+        }
         self.graph = graph
         // A single example stands in for batches that are beyond a limit. Few other axes have 7 elements.
         _ = try results(PlanBuilder(batch: 7))
@@ -51,7 +54,8 @@ package final class FeatureGraph: FrozenFeatures {
                 builder.dependence(y).contains(.noisy)
             else {
                 throw ONNXError.unsupported(
-                    "its output \(port.name) must have floating-point numbers for each example, which follow from it; change it or leave it out"
+                    "its output \(port.name) has the shape \(values[port.name]?.sizes ?? []) for \(builder.batch) examples; it must be "
+                        + "[\(builder.batch)] or [\(builder.batch), features], with floating-point numbers that depend on the examples"
                 )
             }
             let width = y.rank > 1 ? y.sizes[1] : 1
@@ -73,5 +77,23 @@ package final class FeatureGraph: FrozenFeatures {
         if case (let plan, let packed)?? = plans[batch] { return plan([examples], .frozen(packed)) }
         precondition(batch > 1, "FeatureGraph: no plan for the batch that was tried")
         return zip(self(examples.samples(0..<batch / 2)), self(examples.samples(batch / 2..<batch))).map(joinSamples)
+    }
+
+    /// What an output would do to a student.
+    package enum Effect: Sendable { case guides, noGradient, notFinite }
+
+    /// For each output, judged at these examples.
+    package func effects(on examples: Tensor) -> [Effect] {
+        layers.indices.map { layer in
+            let tape = Tape()
+            let input = tape.input(examples)
+            let output = self(input)[layer]
+            // Equal weights would miss features that have a constant sum.
+            let weights = RandomStream(seed: 1, purpose: .checkNoise).normal(output.shape, step: 0, firstSample: 0)
+            tape.backward([(output, weights)])
+            let slopes = input.slot?.gradient?.elements ?? []
+            guard (output.value.elements + slopes).allSatisfy(\.isFinite) else { return .notFinite }
+            return slopes.contains { $0 != 0 } ? .guides : .noGradient
+        }
     }
 }

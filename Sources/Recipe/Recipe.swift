@@ -121,14 +121,6 @@ package struct Recipe {
                 "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
             )
         }
-        if run.network.shades.count > 1 {
-            let ranges = run.network.shades.map { ends in
-                Set(ends.map { UInt8(sampleOf: Float($0)) }).sorted().map(String.init).joined(separator: " to ")
-            }
-            draft.notes.append(
-                "the pictures are masked, so samples get only the shades \(ranges.joined(separator: " and ")) of 255; "
-                    + "--set 'network.shades=[]' allows all")
-        }
         try refuse(
             RunConfiguration.relations.compactMap { relation in relation.problem(run).map { (relation.key, $0) } })
         let mostJudged = try fitIntoMemory(shape, dataBytes, cores: cores)
@@ -162,7 +154,11 @@ package struct Recipe {
     /// Checks the configuration as a run does, and takes what its files say.
     private mutating func reload() throws(ConfigurationError) {
         draft.run.take(givenKeys.contains, from: draft.given)
-        draft.run = try RunConfiguration.parse(yaml: yaml, fileName: Self.location)
+        do { draft.run = try RunConfiguration.parse(yaml: yaml, fileName: Self.location) } catch {
+            guard case .faulty(let faults) = error else { throw error }
+            // Nobody has seen this text, so its line numbers mean nothing.
+            try refuse(faults.map { ($0.key, $0.problem) })
+        }
     }
 
     /// Networks and stages trap on keys that do not fit together, so this comes before they are built.

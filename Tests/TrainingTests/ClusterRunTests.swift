@@ -88,6 +88,14 @@ struct ClusterRunTests {
         #expect(try zip(kind.pictures(of: numbers).elements, expected).allSatisfy { abs($0 - $1) < 1e-5 })
     }
 
+    @Test("The run names its shades in the units of the files, and says if they leave pixels out")
+    func notesOnShades() throws {
+        let run = TemporaryRun()
+        let kind = try pictures(run, ["network.shades=[[-1, -0.6], [1, 1]]"]).kind
+        let notes = try kind.notes(on: kind.open()).joined(separator: "\n")
+        #expect(notes.contains("values 0 to 51 and 255\n") && notes.contains("% of the pixels have other"), "\(notes)")
+    }
+
     @Test(
         "Clusters that do not fit the run are refused",
         arguments: [

@@ -105,6 +105,25 @@ struct FeatureRunTests {
         #expect(try FeatureGraph(path: moved.distil.features).layers.count == 2)
     }
 
+    @Test(
+        "A trial tells which outputs can guide a student",
+        arguments: [("Log", .guides), ("Floor", .noGradient), ("Exp", .notFinite)] as [(String, FeatureGraph.Effect)])
+    func effects(operation: String, expected: FeatureGraph.Effect) throws {
+        let run = TemporaryRun()
+        let graph = try FeatureGraph(path: table(run, operation).distil.features)
+        #expect(graph.effects(on: Tensor([1.5, 300, 20, 290], Shape(2, 2))) == [expected, .guides])
+    }
+
+    @Test("Features that are not finite for the data stop the run before its teacher trains")
+    func triedFirst() throws {
+        let run = TemporaryRun()
+        let configuration = try table(run, "Exp")
+        #expect { try runAllStages(configuration, upTo: .distil) } throws: {
+            "\($0)".contains("output 1 or its gradient")
+        }
+        #expect(try RunFolderLayout(configuration.run.folder).checkpoints(of: "teacher").publishedSteps().isEmpty)
+    }
+
     @Test("A real example without finite features stops the run")
     func notFinite() throws {
         let run = TemporaryRun()

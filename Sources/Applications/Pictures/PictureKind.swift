@@ -172,17 +172,16 @@ extension PictureKind {
         guard let pictures = source as? StoredPictures else { return [] }
         // An autoencoder reads colours only.
         let isLearnt = configuration.data.autoencoder.isEmpty
-        let contrast = isLearnt ? contrast(of: pictures) : nil
-        return try pictures.scale.notes(channels: isLearnt ? pictures.shape.channelCount : nil)
-            + (contrast?.advice.map { ["pixels as the networks see them: \(contrast?.measured ?? ""): \($0)"] } ?? [])
-    }
-
-    /// Compares the spread of some pictures with `network.sigmaData`. Dark pictures with a few bright spots have far less than
-    /// photos, and then a network learns nothing.
-    private func contrast(of pictures: StoredPictures) -> Finding? {
+        let notes = try pictures.scale.notes(channels: isLearnt ? pictures.shape.channelCount : nil)
+        guard isLearnt else { return notes }
         let pixels = (0..<pictures.count).spread(atMost: 32).flatMap { (try? pictures.examples([$0]).pixels) ?? [] }
-        return pixels.isEmpty
-            ? nil : DataCheck.pixels(pixels, isBounded: true, sigmaData: configuration.network.sigmaData)
+        guard !pixels.isEmpty else { return notes }
+        // Dark pictures with a few bright spots have far less spread than photos, and then a network learns nothing.
+        let shades = configuration.network.learntShades
+        let contrast = DataCheck.pixels(
+            shades.map { pixels.map($0.number) } ?? pixels, isBounded: true, sigmaData: configuration.network.sigmaData)
+        return try notes + (shades?.notes(on: pixels, levels: pictures.scale.levels().ofSamples) ?? [])
+            + (contrast.advice.map { ["pixels as the networks see them: \(contrast.measured): \($0)"] } ?? [])
     }
 
     package func pictures(of images: Tensor) throws -> Tensor {
@@ -207,8 +206,30 @@ extension PictureKind {
     }
 }
 
-extension RunConfiguration {
+extension Shades {
+    /// Names them in the units of the files, and warns if many of the `pixels` have others.
+    fileprivate func notes(on pixels: [Float], levels: PictureLevels.Range) -> [String] {
+        func text(_ shade: Double) -> String {
+            let value = levels.value(at: Float(shade + 1) / 2)
+            return levels.white - levels.black >= 100
+                ? NumberText.count(Int(value.rounded())) : NumberText.figure(value)
+        }
+        let ranges = pieces.map(\.shades)
+        let names = ranges.map {
+            text($0.lowerBound) + ($0.lowerBound < $0.upperBound ? " to " + text($0.upperBound) : "")
+        }
+        let outside = pixels.count { pixel in
+            !ranges.contains { ($0.lowerBound - 0.002...$0.upperBound + 0.002).contains(Double(pixel)) }
+        }
+        let percent = NumberText.figure(100 * Double(outside) / Double(pixels.count))
+        return ["network.shades: samples can only have the values \(names.joined(separator: " and "))"]
+            + (outside == 0
+                ? []
+                : ["\(percent)% of the pixels have other values, and are learnt as the nearest; widen network.shades"])
+    }
+}
 
+extension RunConfiguration {
     /// Says how many captions are longer than the networks read; nil if none is.
     package func noteOnLength(of captions: [String]) throws(ModelFolderError) -> String? {
         let encoders = teacher.model?.pipeline.textEncoders

@@ -22,6 +22,9 @@ enum ReportCurves {
                 ("loss.matching", "distribution matching"), ("loss.gan", "GAN"), ("loss.regression", "regression"),
             ]),
         Plan(
+            title: "Distillation: how far the student's features are from those of the data", stage: "distil",
+            scale: .logarithmic, series: [("loss.features", "divergence")]),
+        Plan(
             title: "Distillation: critic's losses", stage: "distil", scale: .logarithmic,
             series: [("loss.denoising", "denoising"), ("loss.head", "head")]),
         Plan(

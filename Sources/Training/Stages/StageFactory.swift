@@ -107,16 +107,21 @@ package struct StageFactory {
         return .init(pairs: try (try? source.stored()) ?? source.made(), distance: meanSquaredDistance)
     }
 
+    /// The way from the networks' numbers to examples as `distil.features` reads them.
+    func decodingForOwner(_ images: TrainingImages, _ decoder: TinyAutoencoder?) throws -> (Variable) -> Variable {
+        if let decoding = try kind.decodingToUnits(of: images.source) {
+            return { Observation.ofSamples($0) { example, _ in decoding(example) } }
+        }
+        let shades = configuration.network.learntShades
+        // Pictures get their channels first, as in PyTorch.
+        return { reorderAxes(decoder?.pictures(of: $0) ?? shades?.pictures(of: $0) ?? $0, [2, 0, 1]) }
+    }
+
     private func features(_ images: TrainingImages) throws -> any FrozenFeatures {
         let decoder = try configuration.loadFeatureDecoder()
         guard configuration.distil.features.isEmpty else {
-            let (decoding, shades) = (try kind.decodingToUnits(of: images.source), configuration.network.learntShades)
-            return DecodedFeatures(try FeatureGraph(path: configuration.distil.features)) { examples in
-                if let decoding { return Observation.ofSamples(examples) { example, _ in decoding(example) } }
-                // Pictures get their channels first, as in PyTorch.
-                return reorderAxes(
-                    decoder?.pictures(of: examples) ?? shades?.pictures(of: examples) ?? examples, [2, 0, 1])
-            }
+            return DecodedFeatures(
+                try FeatureGraph(path: configuration.distil.features), decode: try decodingForOwner(images, decoder))
         }
         let observables = observables ?? kind.observables(of: images.source, sample: [])
         func decoded(_ examples: Variable) -> Variable {

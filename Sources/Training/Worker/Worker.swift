@@ -102,6 +102,7 @@ package final class Worker {
         reportPlacement(precision)
         let factory = StageFactory(kind, precision: precision, rank: communicator.rank, of: communicator.size)
 
+        try tryOwnFeatures(images, factory)
         guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
 
         var judge: Judge?

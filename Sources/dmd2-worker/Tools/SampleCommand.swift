@@ -169,7 +169,9 @@ struct SampleCommand: ParsableCommand {
         if prompts.areGiven { return try drawPrompts() }
         if let network, network.hasSuffix(".safetensors") {
             throw CommandFailure(
-                .usage, "with a file of weights, add --prompt \"...\"; or name the run instead of \(network)")
+                .usage,
+                "name the run instead of \(network), or load this file in Python; if it draws captions, add --prompt \"...\""
+            )
         }
         let folder = try RunFolder(argumentOrLatest: network)
         let configuration = try folder.configuration()
