@@ -107,11 +107,11 @@ struct FeatureRunTests {
 
     @Test(
         "A trial tells which outputs can guide a student",
-        arguments: [("Log", .guides), ("Floor", .noGradient), ("Exp", .notFinite)] as [(String, FeatureGraph.Effect)])
+        arguments: [("Abs", .guides), ("Floor", .noGradient), ("Log", .notFinite)] as [(String, FeatureGraph.Effect)])
     func effects(operation: String, expected: FeatureGraph.Effect) throws {
         let run = TemporaryRun()
         let graph = try FeatureGraph(path: table(run, operation).distil.features)
-        #expect(graph.effects(on: Tensor([1.5, 300, 20, 290], Shape(2, 2))) == [expected, .guides])
+        #expect(graph.effects(on: Tensor([1.5, 300, -20, 290], Shape(2, 2))) == [expected, .guides])
     }
 
     @Test("Features that are not finite for the data stop the run before its teacher trains")
