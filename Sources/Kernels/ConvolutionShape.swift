@@ -1,5 +1,3 @@
-import CDMDVector
-
 /// The sizes of a two-dimensional convolution over square kernels. Images are NHWC, weights OIHW.
 package struct ConvolutionShape: Hashable, Sendable, Codable {
     /// Samples, input height and width, input and output channels.
@@ -53,12 +51,9 @@ package enum ConvolutionMethod: String, CaseIterable, Codable, Sendable {
     package init(usualFor shape: ConvolutionShape, _ type: ElementType) {
         self = .direct
         guard let winograd = WinogradConvolution(shape), winograd.tileCount >= 16 else { return }
-        // With AVX-512, these are the floats that fit into a core's second-level cache of 1 MiB. Products with narrower
-        // vectors are slower, so for them the shared cache is fast enough.
-        let nearCount = shim_vectors_in_registers() > 16 ? 1 << 18 : WinogradConvolution.sharedWeightsFloats
-        if winograd.hasManyTiles || winograd.transformedWeightsCount <= nearCount {
+        if winograd.hasManyTiles || winograd.hasNearWeights {
             self = .winograd
-        } else if type == .float32, min(shape.inputChannels, shape.outputChannels) >= 640 {
+        } else if type == .float32, min(shape.inputChannels, shape.outputChannels) >= 128 {
             self = .leanWinograd
         }
     }

@@ -66,12 +66,21 @@ enum PanelProduct {
         }
     }
 
-    /// Eight rows of the product with a panel of `columns` columns, 16 or ``width``.
+    /// Memory that a later product reads. A product fetches the next `step` floats of it with each row of its panel.
+    struct Prefetch {
+        let pointer: UnsafePointer<Float>
+        let step: Int
+    }
+
+    /// Eight rows of the product with a panel of `columns` columns, 16 or ``width``. Only one of 32 columns is fast enough to
+    /// wait for memory, so only that prefetches.
     @inline(always)
     static func multiply(
-        _ a: Left, _ panel: UnsafePointer<Float>, columns: Int, count: Int, into c: Target
+        _ a: Left, _ panel: UnsafePointer<Float>, columns: Int, count: Int, into c: Target, prefetch: Prefetch? = nil
     ) {
-        if columns == 32 {
+        if columns == 32, let prefetch {
+            eightByThirtyTwo(a, panel, count: count, into: c, prefetch: prefetch)
+        } else if columns == 32 {
             eightByThirtyTwo(a, panel, count: count, into: c)
         } else {
             eightBySixteen(a, panel, count: count, into: c)
@@ -90,9 +99,24 @@ enum PanelProduct {
 
     @inline(never)
     private static func eightByThirtyTwo(_ a: Left, _ b: UnsafePointer<Float>, count: Int, into c: Target) {
+        eightByThirtyTwo(a, b, count: count, into: c) { _ in }
+    }
+
+    @inline(never)
+    private static func eightByThirtyTwo(
+        _ a: Left, _ b: UnsafePointer<Float>, count: Int, into c: Target, prefetch: Prefetch
+    ) {
+        eightByThirtyTwo(a, b, count: count, into: c) { shim_prefetch(prefetch.pointer + $0 &* prefetch.step) }
+    }
+
+    @inline(always)
+    private static func eightByThirtyTwo(
+        _ a: Left, _ b: UnsafePointer<Float>, count: Int, into c: Target, beforeRow: (Int) -> Void
+    ) {
         var (p, p4, q, q4) = (FourRows(), FourRows(), FourRows(), FourRows())
         var (row, b) = (a.pointer, b)
-        for _ in 0..<count {
+        for index in 0..<count {
+            beforeRow(index)
             let (left, right, lower) = (b.lanes(0), b.lanes(16), row + 4 &* a.rowStride)
             p.accumulate(row, a.rowStride, left)
             q.accumulate(row, a.rowStride, right)

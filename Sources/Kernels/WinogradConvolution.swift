@@ -1,3 +1,5 @@
+import CDMDVector
+
 /// Convolutions over 3 x 3 kernels, stride 1, padding 1, by Winograd's F(4 x 4, 3 x 3). It needs a quarter of the
 /// multiplications of a direct convolution. Images are NHWC, of either type. Weights are OIHW, and everything between
 /// is float32.
@@ -33,6 +35,10 @@ package struct WinogradConvolution: Sendable {
 
     /// True if the tiles save more time than it takes to move transformed weights through the memory.
     var hasManyTiles: Bool { tileCount >= 128 }
+
+    /// True if the transformed weights stay in a cache that is fast enough for the products. With AVX-512, that is a core's
+    /// second-level cache of 1 MiB. Products with narrower vectors are slower, so 8 MiB of the shared cache will do for them.
+    var hasNearWeights: Bool { transformedWeightsCount <= (shim_vectors_in_registers() > 16 ? 1 << 18 : 1 << 21) }
 
     /// The floats of the transformed weights, the same for both directions.
     package var transformedWeightsCount: Int {
@@ -125,9 +131,9 @@ extension WinogradConvolution {
         let (channels, columns) = sizes
         let (tiles, points) = (tileCount, WinogradTransforms.pointCount)
         // The transforms of a block of tiles take about half of a core's second-level cache of 1 MiB. Every block reads
-        // all weights. If these do not fit into the shared cache, larger blocks are faster, although their transforms
-        // do not fit.
-        let fewest = transformedWeightsCount > Self.sharedWeightsFloats ? 32 : 8
+        // all weights. If these are not near, larger blocks are faster, although their transforms do not fit.
+        let areNear = hasNearWeights
+        let fewest = areNear ? 8 : 32
         let most = min(64, max(fewest, Self.blockFloats / (points * channels) / 8 * 8))
         let threads = ThreadPool.threadCount
         let blocks = ((tiles + most - 1) / most + threads - 1) / threads * threads
@@ -149,18 +155,24 @@ extension WinogradConvolution {
                     x, channels: channels, tile, zeros: zeros, into: input, row: tile - range.lowerBound,
                     panels: plain, stride: inputStride, half: half)
             }
+            // The products of a point share out the fetching of the next point's weights, which lie far from their own.
+            let productCount = (range.count + 7) / 8
+            let fetched = (width + productCount - 1) / productCount
             var column = 0
             while column < columns {
                 let (panel, panelWidth) = panels.group(column)
                 for point in 0..<points {
                     let a = input + point * inputStride
                     let b = weights + point * channels * columns + panel
+                    let next = point + 1 < points ? b + channels * columns : weights + panel + channels * panelWidth
                     var row = 0
                     while row < range.count {
                         let c = products + point * productStride + row * width
                         PanelProduct.multiply(
                             .init(pointer: a + row * channels, rowStride: channels, step: 1), b, columns: panelWidth,
-                            count: channels, into: .init(pointer: c, rowStride: width, adds: false))
+                            count: channels, into: .init(pointer: c, rowStride: width, adds: false),
+                            prefetch: areNear ? nil : .init(pointer: next + row / 8 * channels * fetched, step: fetched)
+                        )
                         row += 8
                     }
                 }
@@ -180,8 +192,6 @@ extension WinogradConvolution {
 
     /// Floats of a block's input transforms.
     private static let blockFloats = 36 * 64 * 48
-    /// The floats of weights that stay in the shared cache besides everything else, 8 MiB.
-    static let sharedWeightsFloats = 1 << 21
 }
 
 // MARK: - The weights' gradient

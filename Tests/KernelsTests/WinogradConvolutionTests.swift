@@ -44,10 +44,11 @@ private func relativeError(_ actual: [Float], _ expected: [Double]) -> Double {
 }
 
 @Suite struct WinogradConvolutionTests {
-    /// Whole and cut tiles, narrow panels of channels, and more tiles than one block takes.
+    /// Whole and cut tiles, narrow panels of channels, more tiles than one block takes, and weights that are prefetched.
     private static let shapes = [
         shape(samples: 1, 1, 1, 16, 16), shape(8, 8, 32, 32), shape(5, 7, 16, 48), shape(6, 3, 48, 32),
         shape(4, 4, 16, 80), shape(9, 4, 80, 16), shape(samples: 5, 32, 31, 16, 16), shape(4, 5, 128, 64),
+        shape(12, 12, 96, 80),
     ]
 
     @Test("A Winograd convolution and its gradients equal the definition", arguments: shapes)

@@ -40,6 +40,11 @@ static inline __attribute__((always_inline)) int shim_vectors_in_registers(void)
 #endif
 }
 
+/* Asks for the cache line at `address` to be brought into the second-level cache. Any address is allowed. */
+static inline __attribute__((always_inline)) void shim_prefetch(const float *address) {
+    __builtin_prefetch(address, 0, 2);
+}
+
 /* Arithmetic on whole vectors. Swift's operators are loops over lanes, which the optimiser often turns into four
    instructions of a quarter of the width. */
 #define SHIM_OPERATOR(name, operator) \
