@@ -133,16 +133,16 @@ struct RunTimes {
         let settings = configuration.distil
         guard settings.meanRolloutCalls > 0 else { return 0 }
         let (tree, calls) = (
-            MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks), settings.studentSigmas.count
+            MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks), settings.trainedCallRange
         )
-        let most = (0..<calls).map { start in
+        let most = (0..<calls.count).map { start in
             (0..<ranks).map { rank in
                 tree.microbatches(of: rank).reduce(0) {
-                    $0 + DistillationDraws.call(of: calls, microbatch: $1, start: start)
+                    $0 + DistillationDraws.call(among: calls, microbatch: $1, start: start)
                 }
             }.max() ?? 0
         }
-        return Double(most.reduce(0, +)) / Double(calls)
+        return Double(most.reduce(0, +)) / Double(calls.count)
     }
 
     /// So many steps of each kind.

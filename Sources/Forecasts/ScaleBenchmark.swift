@@ -92,7 +92,7 @@ package struct ScaleBenchmark {
         let settings = configuration.distil
         let own = MicrobatchTree(microbatchCount: settings.microbatches, rankCount: ranks).microbatches(of: ranks - 1)
             .count
-        let kinds = settings.meanRolloutCalls > 0 ? (settings.studentSigmas.count + own - 1) / own : 1
+        let kinds = settings.meanRolloutCalls > 0 ? (settings.trainedCallRange.count + own - 1) / own : 1
         return try (0..<ranks).suffix(kinds).map { try record(rank: $0, of: ranks) }
     }
 

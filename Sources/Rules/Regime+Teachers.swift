@@ -14,6 +14,9 @@ extension Regime {
     private static let leastWeightsForResNet = 5_000_000
     /// The fraction of the waves that stand out of the first noise of a student with one call.
     private static let visibleShare = 0.375
+    /// If only the last call is trained, it has this fraction of the first call's noise. With less noise than the second fraction of
+    /// the data's deviation, it could change too little of a picture.
+    private static let trainedCallFraction = 0.25, leastTrainedNoise = 0.4
 
     static func waveCount(weightCount: Int) -> Int {
         let share = log(Double(weightCount) / smallWeightCount) / log(largeWeightCount / smallWeightCount)
@@ -82,9 +85,19 @@ extension Regime {
         Rule(\.distil.studentSigmas, "enough noise to hide the patterns that the student's start lacks") {
             let deviations = $0.waves.map(\.deviation).sorted(by: >)
             guard !deviations.isEmpty else { return $0.studentSigmas(from: $0.hidingSigma) }
-            let level = deviations[Int(visibleShare * Double(deviations.count)) / $0.calls]
+            let (calls, trainsLast) = ($0.calls, $0.readsResNet && $0.calls > 2)
+            let level = deviations[Int(visibleShare * Double(deviations.count)) / (trainsLast ? 2 : calls)]
             let lowest = min(max(level, 2 * $0.deviation), $0.hidingSigma)
-            return $0.studentSigmas(from: lowest * pow($0.hidingSigma / lowest, 1 - share(of: $0.waves)))
+            let first = lowest * pow($0.hidingSigma / lowest, 1 - share(of: $0.waves))
+            guard trainsLast else { return $0.studentSigmas(from: first) }
+            return (0..<calls).map { (first * pow(trainedCallFraction, Double($0) / Double(calls - 1))).readable() }
+        },
+        Rule(\.distil.trainedCalls, "if each call sharpened its picture, the last would exaggerate") {
+            let sigmas = $0[\.distil.studentSigmas]
+            guard $0.readsResNet, sigmas.count > 2, $0.draft.distil.studentInput == .backwardSimulation else {
+                return nil
+            }
+            return sigmas[sigmas.count - 1] >= leastTrainedNoise * $0.deviation ? .last : nil
         },
 
         Rule(\.evaluate.teacherHeunSteps, 20, "a few more for data that are not whitened"),

@@ -157,6 +157,19 @@ struct RulesTests {
     }
 
     @Test(
+        "Beside the ResNet, a large given network trains only the last of many calls, and gives it enough noise",
+        arguments: [(2, 2000, false), (3, 2000, true), (4, 2000, true), (4, 1999, false)])
+    func lastCallBesideGivenTeacher(calls: Int, pictures: Int, trainsLast: Bool) {
+        var chosen = Draft(draft(.unet2D), calls: calls)
+        chosen.useFeatures(for: ExampleShape(pictureSide: 32, width: 32, channels: 3), count: pictures)
+        let found = Fingerprint(of: sample, draft(.unet2D).kind, weightCount: 1 << 25)
+        Choices(for: chosen, found, chosen.run.kind).apply(to: &chosen)
+        let sigmas = chosen.run.distil.studentSigmas
+        #expect(sigmas.count == calls && (chosen.run.distil.trainedCalls == .last) == trainsLast)
+        if trainsLast { #expect(abs(sigmas[0] / sigmas[calls - 1] - 4) < 0.3, "\(sigmas)") }
+    }
+
+    @Test(
         "Large maps get the ResNet only with the time for it",
         arguments: [(64, 1.0, true), (96, 10, true), (128, 10, false), (128, 20, true), (512, 60, false)])
     func largeMaps(side: Int, minutes: Double, leads: Bool) {

@@ -54,6 +54,10 @@ extension RunConfiguration {
                     ? "noisedData only changes calls after the first, but distil.studentSigmas has one; leave it out"
                     : nil
             },
+            ConfigurationRelation("distil.trainedCalls", ["distil.studentInput"]) {
+                $0.distil.trainedCalls == .last && $0.distil.studentInput == .noisedData
+                    ? "last needs distil.studentInput backwardSimulation, or no loss sees the earlier calls" : nil
+            },
             ConfigurationRelation("evaluate.student", ["distil.emaFurtherDecays"]) {
                 guard case .furtherAverage(let decay) = $0.evaluate.student,
                     !$0.distil.emaFurtherDecays.contains(decay)

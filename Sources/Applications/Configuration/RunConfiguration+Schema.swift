@@ -364,6 +364,9 @@ extension RunConfiguration: ConfigurationFile {
             "training input of sampling steps after the first: the student's own samples (backwardSimulation), or "
                 + "noised real images (noisedData)"),
         ConfigurationKey(
+            "distil.trainedCalls", \.distil.trainedCalls, .any,
+            "sampling steps whose results enter the losses: all, or only the last", before: .all),
+        ConfigurationKey(
             "distil.criticKnowsCall", \.distil.criticKnowsCall, .any,
             "true = condition the critic on the sampling step that made the image; for multi-step students"),
         ConfigurationKey(

@@ -207,7 +207,7 @@ extension PictureKind {
 }
 
 extension Shades {
-    /// Names them in the units of the files, and warns if many of the `pixels` have others.
+    /// Names them in the units of the files, and warns if any of the `pixels` has another.
     fileprivate func notes(on pixels: [Float], levels: PictureLevels.Range) -> [String] {
         func text(_ shade: Double) -> String {
             let value = levels.value(at: Float(shade + 1) / 2)

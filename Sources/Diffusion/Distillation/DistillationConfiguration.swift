@@ -66,6 +66,22 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     package var studentInput = StudentInput.backwardSimulation
 
+    /// The student's calls whose images enter the losses.
+    package enum TrainedCalls: String, Sendable, CaseIterable {
+        /// Each learns to draw the data (the paper).
+        case all
+        /// The others still change, because they have the same weights. With few updates, a network cannot learn another correction
+        /// for each call. The large one that the first call needs would be applied again by each later call.
+        case last
+    }
+
+    package var trainedCalls = TrainedCalls.all
+
+    /// Their numbers, counted from 0.
+    package var trainedCallRange: Range<Int> {
+        (trainedCalls == .last ? studentSigmas.count - 1 : 0)..<studentSigmas.count
+    }
+
     /// Conditions the critic on the student's call that made an image: its embedding gets a learned vector for each
     /// call.
     ///
@@ -273,7 +289,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     /// The mean number of calls that the student makes without gradient before the trained one.
     package var meanRolloutCalls: Double {
-        studentInput == .backwardSimulation ? Double(studentSigmas.count - 1) / 2 : 0
+        studentInput == .backwardSimulation ? Double(trainedCallRange.lowerBound + studentSigmas.count - 1) / 2 : 0
     }
 
     /// The steps of the stage, if the ratio stays the same. Each updates the critic, and one in `ratio` also the

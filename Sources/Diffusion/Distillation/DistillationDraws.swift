@@ -97,9 +97,9 @@ package struct DistillationDraws {
         let judged = 0...configuration.ganMaxIndex - 1
         let (matches, usesGAN) = (configuration.matchingWeight > 0, configuration.usesGAN)
         let call = Self.call(
-            of: configuration.studentSigmas.count, microbatch: firstSample / count,
+            among: configuration.trainedCallRange, microbatch: firstSample / count,
             start: RandomStream(seed: seed, purpose: .studentCall)
-                .integer(in: 0...configuration.studentSigmas.count - 1, step: step, sample: 0))
+                .integer(in: 0...configuration.trainedCallRange.count - 1, step: step, sample: 0))
         let compared = configuration.matchingIndices(call: call, schedule)
         func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
             guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared, count: matchedCount) }
@@ -149,14 +149,14 @@ package struct DistillationDraws {
         }
     }
 
-    /// The student's call that a microbatch trains. There are `calls` of them.
+    /// The student's call that a microbatch trains.
     ///
     /// The microbatches of a step share out the calls, so that each update serves all of them. A later call costs more,
     /// because the earlier ones run before it. So the order alternates between the ends, 0, 3, 1, 2, and a rank with
     /// two neighbouring microbatches has an average amount of work.
-    package static func call(of calls: Int, microbatch: Int, start: Int) -> Int {
-        let place = (start + microbatch) % calls
-        return place.isMultiple(of: 2) ? place / 2 : calls - 1 - place / 2
+    package static func call(among calls: Range<Int>, microbatch: Int, start: Int) -> Int {
+        let place = (start + microbatch) % calls.count
+        return place.isMultiple(of: 2) ? calls.lowerBound + place / 2 : calls.upperBound - 1 - place / 2
     }
 }
 

@@ -44,7 +44,7 @@ package struct FeatureLayer: Sendable {
 /// KL divergence between the fits. Each layer's is divided by its numbers, so all layers count alike.
 ///
 /// μ and Σ are running means, so a batch may be far smaller than a layer is wide. The real ones stop changing once they have seen
-/// `distil.featureExamples`. Each call of the student has its own.
+/// `distil.featureExamples`. Each trained call of the student has its own.
 ///
 /// A layer that describes a whole example gets its class and its numbers as further features. So the student also learns how the
 /// others depend on these.
@@ -60,7 +60,7 @@ package final class FeatureMatching {
     private let seed: UInt64
     /// The further features that a condition makes.
     private let classes: Int, numberCount: Int
-    /// A fit for each layer; and the same for each call.
+    /// A fit for each layer; and the same for each trained call.
     private let real: [NormalFit], generated: [[NormalFit]]
     /// What follows from the moments of a step, by the call.
     private var known: (step: Int, real: [[Double]?], pulls: [Int: [Pull]]) = (-1, [], [:])
@@ -90,7 +90,7 @@ package final class FeatureMatching {
                 NormalFit(&layout, "\(name).\($0)", width: $1.width + ($1.places == 1 ? further : 0))
             }
         }
-        (real, generated) = (fits("real"), configuration.studentSigmas.indices.map { fits("call\($0)") })
+        (real, generated) = (fits("real"), configuration.trainedCallRange.map { fits("call\($0)") })
         (self.network, self.configuration, self.seed) = (network, configuration, seed)
         moments = NetworkWeights(layout)
         moments.device = nil
@@ -139,12 +139,14 @@ package final class FeatureMatching {
         }
     }
 
+    private func fits(ofCall call: Int) -> [NormalFit] { generated[call - configuration.trainedCallRange.lowerBound] }
+
     private func pulls(call: Int, step: Int) -> [Pull] {
         if known.step != step {
             let areFinal = min(step, known.step) >= configuration.realFeatureSteps
             known = (step, areFinal ? known.real : real.indices.map { precision(of: real[$0], layer: $0) }, [:])
         }
-        let pulls = known.pulls[call] ?? generated[call].enumerated().map { pull(of: $1, layer: $0) }
+        let pulls = known.pulls[call] ?? fits(ofCall: call).enumerated().map { pull(of: $1, layer: $0) }
         known.pulls[call] = pulls
         return pulls
     }
@@ -204,7 +206,7 @@ package final class FeatureMatching {
         // Only some microbatches speak for a call.
         let (parts, calls) = (configuration.microbatches, generated.count)
         let boost = Float(parts) / Float((parts + calls - 1) / calls)
-        for (index, (layer, fit)) in zip(network.layers, generated[call]).enumerated() {
+        for (index, (layer, fit)) in zip(network.layers, fits(ofCall: call)).enumerated() {
             // Neighbouring places tell much the same.
             let independent = Float(configuration.batch) / boost * Float(layer.places).squareRoot()
             let rate = min(Self.mostRate, independent / (Self.rowsPerFeature * Float(fit.width)))

@@ -169,6 +169,7 @@ extension ImitationConfiguration.Distance: ConfigurationWord {}
 extension MatrixOptimizer: ConfigurationWord {}
 extension TeacherConfiguration.Sampler: ConfigurationWord {}
 extension DistillationConfiguration.StudentInput: ConfigurationWord {}
+extension DistillationConfiguration.TrainedCalls: ConfigurationWord {}
 extension DistillationConfiguration.EarlierCallLevels: ConfigurationWord {}
 extension DistillationConfiguration.CriticLevels: ConfigurationWord {}
 extension DistillationConfiguration.RegressionDistance: ConfigurationWord {}

@@ -13,8 +13,8 @@ extension RunConfiguration {
 
     private var laterCallDoubt: (fact: String, advice: String)? {
         let highest = Double(network.noiseSchedule.sigma(distil.maxIndex))
-        guard distil.earlierCallLevels == .fromNextCall, let next = distil.studentSigmas.dropFirst().first,
-            next >= highest
+        guard distil.trainedCalls == .all, distil.earlierCallLevels == .fromNextCall,
+            let next = distil.studentSigmas.dropFirst().first, next >= highest
         else { return nil }
         return (
             "the student's first call is matched at one noise level only, because distil.maxIndex, \(NumberText.figure(highest)), is below the second call's",

@@ -76,7 +76,7 @@ package final class ImitationStage: TrainingStage {
     private func makePairs(first: Int, number: Int, microbatch: Int) throws -> NoiseImagePairs {
         let (real, known) = try images.batch(first: first, count: microbatchSize)
         let sigmas = step.sampler.sigmas
-        let call = DistillationDraws.call(of: sigmas.count, microbatch: microbatch, start: number)
+        let call = DistillationDraws.call(among: sigmas.indices, microbatch: microbatch, start: number)
         var input = RandomStream(seed: seed, purpose: .pairNoise).normal(real.shape, step: 1, firstSample: first)
         let condition = step.denoiser.condition(known, ofNoise: input)
         let made = sampler.sample(

@@ -21,17 +21,19 @@ struct FeatureMatchingTests {
 
     private func unknown(_ count: Int) -> Condition { Condition(labels: Array(repeating: nil, count: count)) }
 
-    /// The loss after some steps, with a microbatch for each call. Real examples after the first four batches are not numbers.
-    private func matching(real: [Normal], calls: [[Normal]]) -> FeatureMatching {
+    /// The loss after some steps, with a microbatch for each trained call. Real examples after the first four batches are not numbers.
+    private func matching(real: [Normal], calls: [[Normal]], untrainedCalls: Int = 0) -> FeatureMatching {
         var settings = DistillationConfiguration()
         (settings.batch, settings.microbatches, settings.featureShare) = (Self.batch * calls.count, calls.count, 1)
         (settings.studentSigmas, settings.featureExamples) = (calls.map { _ in 1 }, 3 * settings.batch)
+        settings.studentSigmas += Array(repeating: 1, count: untrainedCalls)
+        settings.trainedCalls = untrainedCalls > 0 ? .last : .all
         let matching = FeatureMatching(Identity(), settings, seed: 1)
         for step in 0..<Self.steps {
             let changes = calls.enumerated().map { call, normals in
                 let change = Tensor(repeating: 0, matching.moments.values.shape)
                 matching.propose(
-                    change, generated: [points(normals, seed: 1, step: step)], call: call,
+                    change, generated: [points(normals, seed: 1, step: step)], call: untrainedCalls + call,
                     realImages: points(step < 4 ? real : [(.nan, 1), (.nan, 1)], seed: 2, step: step),
                     unknown(Self.batch), step: step,
                     firstSample: 0)
@@ -86,6 +88,16 @@ struct FeatureMatchingTests {
         ).slope.elements
         // The real score at 0 is ∓1, and the student's 0; over two features and two examples.
         #expect(zip(slope, [0.25, 0, -0.25, 0] as [Float]).allSatisfy { abs($0 - $1) < 0.05 }, "\(slope)")
+    }
+
+    @Test("A last call that is trained alone has the moments of a student with one call")
+    func lastCall() {
+        let slopes = [0, 3].map { untrained in
+            matching(real: [(0, 1), (0, 1)], calls: [[(2, 1), (0, 2)]], untrainedCalls: untrained)
+                .match(Tensor([1, 1], Shape(1, 2)), unknown(1), call: untrained, step: Self.steps, firstSample: 0)
+                .slope.elements
+        }
+        #expect(slopes[0] == slopes[1] && slopes[0][0] > 0.9)
     }
 
     @Test("A call that draws the data is not corrected for the faults of another")

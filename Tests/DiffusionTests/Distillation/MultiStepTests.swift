@@ -40,6 +40,17 @@ struct MultiStepTests {
         #expect(counts.allSatisfy { abs($0 - 100) < 41 }, "\(counts)")
     }
 
+    @Test("If only the last call is trained, every microbatch makes all calls")
+    func lastCall() {
+        var last = Self.threeSteps
+        last.trainedCalls = .last
+        for (step, part) in zip(0..<12, [0, 1, 2, 3, 0, 1, 2, 3, 0, 1, 2, 3]) {
+            let draws = TinyNetworks.draws(last, step: step, samples: 2 * part..<2 * part + 2)
+            #expect(draws.student.call == 2 && draws.student.noises.count == 3)
+        }
+        #expect(last.meanRolloutCalls == 2 && Self.threeSteps.meanRolloutCalls == 1)
+    }
+
     @Test("The noises of a rollout depend on the sample and not on the size of a microbatch, and all differ")
     func draws() throws {
         let step = try Self.step(training: 2)
