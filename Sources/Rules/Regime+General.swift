@@ -78,8 +78,12 @@ extension Choices {
     var hidingSigma: Double { min(Self.hidingPatterns * max(strongestPattern, deviation), highestStart) }
 
     package func studentSigmas(from first: Double) -> [Double] {
-        let last = Self.lastCallFraction * min(deviation, first)
-        return (0..<calls).map { (first * pow(last / first, Double($0) / Double(max(3, calls - 1)))).readable() }
+        studentSigmas(from: first, to: Self.lastCallFraction * min(deviation, first), inSteps: max(3, calls - 1))
+    }
+
+    /// A level for each call, each by the same factor below the one before.
+    func studentSigmas(from first: Double, to last: Double, inSteps steps: Int) -> [Double] {
+        (0..<calls).map { (first * pow(last / first, Double($0) / Double(steps))).readable() }
     }
 
     fileprivate func index(of sigma: Double) -> Int {

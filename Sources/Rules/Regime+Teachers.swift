@@ -85,19 +85,21 @@ extension Regime {
         Rule(\.distil.studentSigmas, "enough noise to hide the patterns that the student's start lacks") {
             let deviations = $0.waves.map(\.deviation).sorted(by: >)
             guard !deviations.isEmpty else { return $0.studentSigmas(from: $0.hidingSigma) }
-            let (calls, trainsLast) = ($0.calls, $0.readsResNet && $0.calls > 2)
-            let level = deviations[Int(visibleShare * Double(deviations.count)) / (trainsLast ? 2 : calls)]
+            let trainsLast = $0.calls > 1 && $0[\.distil.trainedCalls] == .last
+            let level = deviations[Int(visibleShare * Double(deviations.count)) / (trainsLast ? 2 : $0.calls)]
             let lowest = min(max(level, 2 * $0.deviation), $0.hidingSigma)
             let first = lowest * pow($0.hidingSigma / lowest, 1 - share(of: $0.waves))
-            guard trainsLast else { return $0.studentSigmas(from: first) }
-            return (0..<calls).map { (first * pow(trainedCallFraction, Double($0) / Double(calls - 1))).readable() }
+            return trainsLast
+                ? $0.studentSigmas(from: first, to: trainedCallFraction * first, inSteps: $0.calls - 1)
+                : $0.studentSigmas(from: first)
         },
         Rule(\.distil.trainedCalls, "if each call sharpened its picture, the last would exaggerate") {
-            let sigmas = $0[\.distil.studentSigmas]
-            guard $0.readsResNet, sigmas.count > 2, $0.draft.distil.studentInput == .backwardSimulation else {
+            guard $0.readsResNet, !$0.waves.isEmpty, $0.draft.distil.studentInput == .backwardSimulation else {
                 return nil
             }
-            return sigmas[sigmas.count - 1] >= leastTrainedNoise * $0.deviation ? .last : nil
+            guard $0.givenKeys.contains("distil.studentSigmas") else { return $0.calls > 2 ? .last : nil }
+            let sigmas = $0.draft.distil.studentSigmas
+            return sigmas.count > 2 && sigmas[sigmas.count - 1] >= leastTrainedNoise * $0.deviation ? .last : nil
         },
 
         Rule(\.evaluate.teacherHeunSteps, 20, "a few more for data that are not whitened"),

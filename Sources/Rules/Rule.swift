@@ -41,6 +41,8 @@ package struct Choices {
     package var draft: RunConfiguration { start.run }
     /// The network calls that the user has asked for.
     package var calls: Int { start.budget.calls }
+    /// Those that the user has set.
+    var givenKeys: Set<String> { start.givenKeys }
 
     package subscript<Value>(key: KeyPath<RunConfiguration, Value>) -> Value {
         let rule = regime.rules.first { $0.key as AnyKeyPath == key }

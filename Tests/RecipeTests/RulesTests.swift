@@ -169,6 +169,28 @@ struct RulesTests {
         if trainsLast { #expect(abs(sigmas[0] / sigmas[calls - 1] - 4) < 0.3, "\(sigmas)") }
     }
 
+    @Test("The user's trained calls decide the noise levels, and the user's levels the trained calls")
+    func givenCalls() {
+        func chosen(_ key: String, calls: Int = 4, _ change: (inout DistillationConfiguration) -> Void)
+            -> DistillationConfiguration
+        {
+            var run = draft(.unet2D)
+            change(&run.distil)
+            var chosen = Draft(run, calls: calls, givenKeys: ["distil." + key])
+            chosen.useFeatures(for: ExampleShape(pictureSide: 32, width: 32, channels: 3), count: 2000)
+            let found = Fingerprint(of: sample, run.kind, weightCount: 1 << 25)
+            Choices(for: chosen, found, chosen.run.kind).apply(to: &chosen)
+            return chosen.run.distil
+        }
+        let all = chosen("trainedCalls") { $0.trainedCalls = .all }.studentSigmas
+        let last = chosen("trainedCalls", calls: 2) { $0.trainedCalls = .last }.studentSigmas
+        #expect(all[0] > 8 * all[3] && abs(last[0] / last[1] - 4) < 0.3, "\(all), \(last)")
+        let noised = chosen("studentInput") { $0.studentInput = .noisedData }
+        #expect(noised.trainedCalls == .all && noised.studentSigmas == all)
+        #expect(chosen("studentSigmas") { $0.studentSigmas = [9, 6, 3] }.trainedCalls == .last)
+        #expect(chosen("studentSigmas") { $0.studentSigmas = [9, 1, 0.001] }.trainedCalls == .all)
+    }
+
     @Test(
         "Large maps get the ResNet only with the time for it",
         arguments: [(64, 1.0, true), (96, 10, true), (128, 10, false), (128, 20, true), (512, 60, false)])

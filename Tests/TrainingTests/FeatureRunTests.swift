@@ -25,11 +25,17 @@ struct FeatureRunTests {
         }.configuration
     }
 
-    @Test("The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint")
-    func equalBits() throws {
+    @Test(
+        "The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint",
+        arguments: DistillationConfiguration.TrainedCalls.allCases)
+    func equalBits(calls: DistillationConfiguration.TrainedCalls) throws {
         let hashes = try [(ranks: 1, stops: [5]), (2, [1, 5]), (4, [3, 5])].map { ranks, stops in
             try withExtendedLifetime(TemporaryRun()) { run in
-                try stops.flatMap { try runAllStages(digits(run, updates: $0), ranks: ranks, upTo: .distil) }.last
+                try stops.flatMap { updates in
+                    var configuration = digits(run, updates: updates)
+                    configuration.distil.trainedCalls = calls
+                    return try runAllStages(configuration, ranks: ranks, upTo: .distil)
+                }.last
             }
         }
         #expect(hashes[0]?.contains("distil") == true && Set(hashes).count == 1, "\(hashes)")
