@@ -22,6 +22,12 @@ struct DisplayTests {
                 == "3/4 distil, step 500/2000, critic 0.123, student 1.5, 312 images/s, ETA 2m 10s")
     }
 
+    @Test("The time left of samples that come in batches counts only the batches that were timed")
+    func timeLeft() {
+        #expect(ProgressLine.eta(step: 10, of: 100, seconds: 0, since: 10).isEmpty)
+        #expect(ProgressLine.eta(step: 20, of: 100, seconds: 45, since: 10) == ["ETA 6m 00s"])
+    }
+
     @Test("The speed speaks of what the data hold")
     func noun() throws {
         var status = try sampleStatus()

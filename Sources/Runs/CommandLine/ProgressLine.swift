@@ -35,6 +35,11 @@ package enum ProgressLine {
         return String((head + bar + text).prefix(columns))
     }
 
+    /// The time that is left, at the pace of the `seconds` since step `first`. Nothing until a later step is done.
+    package static func eta(step: Int, of total: Int, seconds: Double, since first: Int) -> [String] {
+        step > first ? ["ETA \(shortDuration(seconds: seconds / Double(step - first) * Double(total - step)))"] : []
+    }
+
     /// The speed, if it is known. At the beginning of a stage it is not.
     private static func speed(_ status: RunStatus) -> [String] {
         let (rate, noun) = (status.imagesPerSecond, status.noun ?? .image)
@@ -55,7 +60,8 @@ package enum ProgressLine {
 package struct StepsDisplay {
     private let isTerminal = StandardError.isTerminal
     private var title = ""
-    private var began = ContinuousClock.now
+    /// The first step of a computation also makes its primitives, and says nothing about the rest. So the clock starts after it.
+    private var first = (step: 0, time: ContinuousClock.now)
     private var lastLine = ContinuousClock.now
 
     package init() {}
@@ -64,10 +70,8 @@ package struct StepsDisplay {
     package mutating func show(_ title: String, step: Int, of total: Int) {
         let now = ContinuousClock.now
         let isNew = title != self.title
-        if isNew { (self.title, began) = (title, now) }
-        // The first step of a computation also makes its primitives, and says nothing about the rest.
-        let seconds = (now - began) / .seconds(1)
-        let eta = step > 1 ? ["ETA \(shortDuration(seconds: seconds / Double(step - 1) * Double(total - step)))"] : []
+        if isNew || first.step == 0 { (self.title, first) = (title, (step, now)) }
+        let eta = ProgressLine.eta(step: step, of: total, seconds: (now - first.time) / .seconds(1), since: first.step)
         if isTerminal {
             StandardError.redraw(
                 ProgressLine.bar(title, step: step, of: total, eta, columns: StandardError.columns - 1))
