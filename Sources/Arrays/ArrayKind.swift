@@ -166,7 +166,11 @@ extension ArrayKind {
 
     package var isPrepared: Bool { true }
     package func detector(of arrays: ArrayData) -> ArrayTransform.Detector? { nil }
-    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) -> [String] { [] }
+    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) -> [String] {
+        guard configuration.data.transform == .pixels, case .columns(let curves) = transform.scaling else { return [] }
+        let ranges = curves.ranges(at: 0)
+        return ranges.count > 1 ? ["the data have a mask: " + Shades.note(on: ranges, NumberText.figure)] : []
+    }
 
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
         observables((examples as? PreparedArrays)?.transform, sample: sample)

@@ -243,11 +243,11 @@ func makeImages(
     _ network: Network, _ condition: Condition, seed: UInt64, _ decoder: PictureDecoder?,
     progress: (Int) -> Void, sample: BatchedDrawing.Generator
 ) -> Images {
-    let (denoiser, shades) = (network.denoiser, network.configuration.learntShades)
+    let (denoiser, autoencoder) = (network.denoiser, decoder?.autoencoder ?? network.configuration.learntShades)
     var (values, shape) = ([Float](), denoiser.imageShape)
     let drawing = BatchedDrawing(denoiser, seed: seed, purpose: .evaluationNoise, batch: 32)
     drawing.forEachBatch(of: condition, sample) { range, images in
-        let pictures = decoder?.autoencoder.decode(images) ?? shades?.pictures(of: Variable(images)).value ?? images
+        let pictures = autoencoder?.decode(images) ?? images
         shape = (pictures.shape[1], pictures.shape[2], pictures.shape[3])
         values += pictures.elements
         progress(range.upperBound)

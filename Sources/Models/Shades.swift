@@ -27,6 +27,7 @@ package struct Shades: Sendable {
     }
 
     package func number(of shade: Float) -> Float { Self.carried(shade, from: \.shades, to: \.numbers, pieces).value }
+    package func shade(of number: Float) -> Float { Self.carried(number, from: \.numbers, to: \.shades, pieces).value }
 
     package func numbers(of pictures: Tensor) -> Tensor { Tensor(pictures.elements.map(number), pictures.shape) }
 
@@ -37,6 +38,14 @@ package struct Shades: Sendable {
             return Observation(shades.map(\.value)) { zip($0, shades).map { $0 * $1.slope } }
         }
         return reshape(rows, numbers.shape)
+    }
+
+    /// Tells people of the ranges. `text` writes a shade in their units.
+    package static func note(on ranges: [ClosedRange<Double>], _ text: (Double) -> String) -> String {
+        let names = ranges.map {
+            text($0.lowerBound) + ($0.lowerBound < $0.upperBound ? " to " + text($0.upperBound) : "")
+        }
+        return "samples can only have the values " + names.joined(separator: " and ")
     }
 
     /// What is not finite stays, so that it is noticed.

@@ -10,8 +10,8 @@ struct ShadesTests {
         let shades = Tensor([-1, 0.05, 0.525, 1], Shape(1, 4))
         let numbers = masked.numbers(of: shades)
         #expect(zip(numbers.elements, [-1, -0.9, 0.05, 1]).allSatisfy { abs($0 - $1) < 1e-6 })
-        let back = masked.pictures(of: Variable(numbers)).value
-        #expect(zip(back.elements, shades.elements).allSatisfy { abs($0 - $1) < 1e-6 })
+        let back = numbers.elements.map(masked.shade)
+        #expect(zip(back, shades.elements).allSatisfy { abs($0 - $1) < 1e-6 })
     }
 
     @Test("A number goes to the nearest range, and has a slope only within one")

@@ -223,6 +223,22 @@ struct ArrayRunTests {
         #expect(configuration.kind.findings(beforePreparationOf: source).map(\.measured) == [words])
     }
 
+    @Test("A run says which values its samples can have if pixels have a mask", arguments: [Float(0), 100])
+    func mask(darkest: Float) throws {
+        let run = TemporaryRun()
+        let path = try writeData()
+        var configuration = try settings(path, in: run.folder)
+        (configuration.data.transform, configuration.data.conditions) = (.pixels, [])
+        try AtomicFile.remove(path)
+        func levels(_ rows: Range<Int>) -> [Float] {
+            (6 * rows.lowerBound..<6 * rows.upperBound).map { Float($0 % 256) }.map { $0 < darkest ? 0 : $0 }
+        }
+        try writeArrays(to: path, [("events", [1500, 2, 3], levels)])
+        let notes = try configuration.kind.preparation(of: configuration.kind.open()).notes
+        #expect(
+            notes == (darkest > 0 ? ["the data have a mask: samples can only have the values 0 and 100 to 255"] : []))
+    }
+
     @Test(
         "A number that cannot be used is named by array and example",
         arguments: [("events", .nan), ("events", -.infinity), ("energies", .infinity)] as [(String, Float)])

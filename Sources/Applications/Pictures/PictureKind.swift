@@ -215,14 +215,11 @@ extension Shades {
                 ? NumberText.count(Int(value.rounded())) : NumberText.figure(value)
         }
         let ranges = pieces.map(\.shades)
-        let names = ranges.map {
-            text($0.lowerBound) + ($0.lowerBound < $0.upperBound ? " to " + text($0.upperBound) : "")
-        }
         let outside = pixels.count { pixel in
             !ranges.contains { ($0.lowerBound - 0.002...$0.upperBound + 0.002).contains(Double(pixel)) }
         }
         let percent = NumberText.figure(100 * Double(outside) / Double(pixels.count))
-        return ["network.shades: samples can only have the values \(names.joined(separator: " and "))"]
+        return ["network.shades: " + Self.note(on: ranges, text)]
             + (outside == 0
                 ? []
                 : ["\(percent)% of the pixels have other values, and are learnt as the nearest; widen network.shades"])

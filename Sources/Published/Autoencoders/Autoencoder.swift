@@ -1,3 +1,4 @@
+package import DMDModels
 package import DMDTensors
 
 /// A pretrained network that turns pictures into small latents, and latents into pictures. It is not trained here.
@@ -13,6 +14,12 @@ package protocol Autoencoder {
 
 extension TinyAutoencoder: Autoencoder {
     package func encode(_ images: Tensor, noise: (Shape) -> Tensor) -> Tensor { encode(images) }
+}
+
+/// Its latents have the size of the pictures.
+extension Shades: Autoencoder {
+    package func encode(_ images: Tensor, noise: (Shape) -> Tensor) -> Tensor { numbers(of: images) }
+    package func decode(_ latents: Tensor) -> Tensor { Tensor(latents.elements.map(shade), latents.shape) }
 }
 
 /// Stable Diffusion's autoencoder together with its weights. It takes one picture at a time, because each needs

@@ -2,9 +2,9 @@ package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 package import DMDFiles
-package import DMDModels
+import DMDModels
 package import DMDPublished
-package import DMDTensors
+import DMDTensors
 
 /// The conversion of a run's data before it trains: pictures become small squares or latents, arrays are transformed,
 /// texts are encoded. So training never waits for a picture, and needs neither autoencoder nor text encoders in memory.
@@ -21,7 +21,7 @@ package struct Preparation {
 
     package let parts: [Part]
     /// What people should know about the conversion: a line for each thing.
-    let notes: [String]
+    package let notes: [String]
     /// Writes what the run needs beside the files. One rank calls it first.
     let begin: () throws -> Void
     /// Returns what the networks learn, once all files are complete.
@@ -55,11 +55,6 @@ package struct UnpreparedData: ErrorWithExitStatus {
     package var description: String {
         "the run has not prepared the data yet: dmd2 run CONFIG --until prepare does it"
     }
-}
-
-extension Shades: Autoencoder {
-    package func encode(_ images: Tensor, noise: (Shape) -> Tensor) -> Tensor { numbers(of: images) }
-    package func decode(_ latents: Tensor) -> Tensor { pictures(of: Variable(latents)).value }
 }
 
 extension RunConfiguration {

@@ -38,6 +38,11 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
 
     var width: Int { columns.numbers.count }
 
+    /// The values that a number can have, in ascending order.
+    package func ranges(at place: Int) -> [ClosedRange<Double>] {
+        segments.numbers[columns.numbers[place].places].map { $0.low...$0.high }
+    }
+
     /// False in a damaged file.
     func fits(width: Int) -> Bool {
         self.width == width
