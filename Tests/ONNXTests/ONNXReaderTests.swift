@@ -15,14 +15,14 @@ import Testing
 
     @Test("One message names all unknown operators with their modules")
     func unknownOperators() throws {
-        let nodes = try [("DFT", "spectral"), ("LSTM", "memory.0"), ("DFT", "up.1")].map { operation, module in
+        let nodes = try [("Det", "spectral"), ("LSTM", "memory.0"), ("Det", "up.1")].map { operation, module in
             var message = Node(operation, ["x"], module).message
             message.add(9, entry: "pkg.torch.onnx.name_scopes", "['', 'net', 'net.\(module)', 'node_3']")
             return try Node(message) { _ in Data() }
         }
         #expect(
             try refusal(of: "tabular-mlp") { $0.nodes += nodes }.contains(
-                "DFT (in net.spectral, net.up.1), LSTM (in net.memory.0)"))
+                "Det (in net.spectral, net.up.1), LSTM (in net.memory.0)"))
     }
 
     @Test("A wrong export gets the right call")

@@ -15,6 +15,7 @@ extension Operator {
         "Neg": { n, b in try b.map(.multiply, n[0], -1) },
         "Reciprocal": { n, b in try b.map(.divide, b.filled(1, [], n[0].type), n[0]) },
         "Sign": { n, b in try b.sign(n[0]) },
+        "Round": { n, b in try b.rounded(n[0]) },
         "Clip": { n, b in
             let raised = try n.optional(1).map { try b.map(.maximum, n[0], $0) } ?? n[0]
             return try n.optional(2).map { try b.map(.minimum, raised, $0) } ?? raised
@@ -32,6 +33,10 @@ extension Operator {
         "PRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n[1]) } },
         "Elu": { n, _ in try n.elu(alpha: 1) },
         "Selu": { n, b in try b.map(.multiply, n.elu(alpha: 1.673_263_2), n.node.number("gamma", or: 1.050_701)) },
+        "HardSigmoid": { n, _ in
+            try n.ramp(slope: n.node.number("alpha", or: 0.2), middle: n.node.number("beta", or: 0.5))
+        },
+        "HardSwish": { n, b in try b.map(.multiply, n[0], n.ramp(slope: 1 / 6, middle: 0.5)) },
         "Gelu": { n, b in
             let form: GELU = try n.choice("approximate", "none", "tanh") == "tanh" ? .tanh : .exact
             return try b.activated(.layer { gelu($0[0], form) }, n[0])
@@ -47,6 +52,12 @@ extension Operator {
             let y = try b.not(b.map(.equal, n[0], n[0]))
             b.origins[y] = try .isNaN(n[0])
             return y
+        },
+        "IsInf": { n, b in
+            try [("detect_positive", Double.infinity), ("detect_negative", -.infinity)].reduce(b.filled(0, n[0].sizes))
+            {
+                try n.node.integer($1.0, or: 1) == 0 ? $0 : b.map(.add, $0, b.map(.equal, n[0], $1.1))
+            }.typed(.bool)
         },
         "Where": { n, b in
             // Before set 23, this is how attention treats a query whose keys are all masked.
@@ -91,6 +102,12 @@ extension Operator {
             .add, builder.map(.maximum, self[0], 0), function(builder.map(.minimum, builder.filled(0), self[0])))
     }
 
+    /// A straight line, cut at 0 and 1.
+    private func ramp(slope: Double, middle: Double) throws -> View {
+        let line = try builder.map(.add, builder.map(.multiply, self[0], slope), middle)
+        return try builder.map(.minimum, builder.map(.maximum, line, 0), 1)
+    }
+
     private func elu(alpha: Double) throws -> View {
         try rectified {
             try builder.map(
@@ -123,6 +140,14 @@ extension PlanBuilder {
 
     fileprivate func sign(_ x: View) throws -> View {
         try map(.subtract, map(.less, filled(0, [], x.type), x), map(.less, x, 0))
+    }
+
+    /// Halves go to the even neighbour.
+    fileprivate func rounded(_ x: View) throws -> View {
+        let below = try map(.floor, x)
+        let (rest, isOdd) = (try map(.subtract, x, below), try remainder(below, filled(2), truncates: false))
+        return try map(
+            .add, below, map(.add, map(.less, filled(0.5), rest), map(.masked, isOdd, map(.equal, rest, 0.5))))
     }
 
     /// It has the sign of `x` if the division `truncates`, and otherwise that of the divisor.

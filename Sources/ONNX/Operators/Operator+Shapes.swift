@@ -259,11 +259,27 @@ extension Operator {
         return x
     }
 
+    /// Cubic convolution (Keys 1981) of the four neighbours of each source. The ends of the axis repeat.
+    private func cubic(_ x: View, axis: Int, at sources: [Double]) throws -> View {
+        let a = try node.number("cubic_coeff_a", or: -0.75)
+        func weight(_ d: Double) -> Double {
+            let (near, far): (Double, Double) = ((a + 2) * d - a - 3, (d - 5) * d + 8)
+            return d <= 1 ? near * d * d + 1 : a * (far * d - 4)
+        }
+        return try (-1...2).reduce(builder.filled(0)) { sum, offset in
+            let places = sources.map { $0.rounded(.down) + Double(offset) }
+            let neighbours = try builder.selected(
+                x, axis: axis, places.map { min(max(0, $0.asIndex), x.sizes[axis] - 1) })
+            let weights = try builder.along(axis, of: x, zip(places, sources).map { weight(abs($0 - $1)) })
+            return try builder.map(.add, sum, builder.map(.multiply, neighbours, weights))
+        }
+    }
+
     private func resize() throws -> View {
         var x = try self[0]
         try refuse("antialias", "exclude_outside")
         _ = try choice("keep_aspect_ratio_policy", "stretch")
-        let isLinear = try choice("mode", "nearest", "linear") == "linear"
+        let mode = try choice("mode", "nearest", "linear", "cubic")
         let rounding = try choice("nearest_mode", "round_prefer_floor", "round_prefer_ceil", "floor", "ceil")
         let grid = try choice(
             "coordinate_transformation_mode", "half_pixel", "pytorch_half_pixel", "asymmetric", "align_corners")
@@ -271,7 +287,8 @@ extension Operator {
         let given = try numbers(hasSizes ? 3 : 2)
         try require(given.count == axes.count && x.count > 0, "its sizes do not fit \(axes.count) axes")
         let scales = zip(axes, given).map { hasSizes ? $1 / Double(x.sizes[$0]) : $1 }
-        if !isLinear, grid == "asymmetric", rounding == "floor", scales == [1, 1, 2, 2], axes == Array(x.sizes.indices)
+        if mode == "nearest", grid == "asymmetric", rounding == "floor", scales == [1, 1, 2, 2],
+            axes == Array(x.sizes.indices)
         {
             let image = try builder.dense(x.transposed([0, 2, 3, 1]))
             return try builder.emit(
@@ -290,12 +307,14 @@ extension Operator {
                     case "pytorch_half_pixel" where length == 1: 0.0
                     default: (Double(target) + 0.5) / scale - 0.5
                     }
-                return min(max(0, Double(Float(source))), size - 1)
+                return mode == "cubic" ? source : min(max(0, Double(Float(source))), size - 1)
             }
             func rounded(_ rule: FloatingPointRoundingRule, adding shift: Double = 0) throws -> View {
                 try builder.selected(x, axis: axis, sources.map { ($0 + shift).rounded(rule).asIndex })
             }
-            if isLinear {
+            if mode == "cubic" {
+                x = try cubic(x, axis: axis, at: sources)
+            } else if mode == "linear" {
                 let (low, shares) = (
                     try rounded(.down), try builder.along(axis, of: x, sources.map { $0 - $0.rounded(.down) })
                 )

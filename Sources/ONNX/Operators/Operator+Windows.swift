@@ -24,12 +24,13 @@ extension Operator {
     static let windows: Table = [
         "Conv": { n, _ in try n.biased(n.convolution()) },
         "ConvTranspose": { n, _ in try n.biased(n.transposedConvolution()) },
+        "Col2Im": { n, _ in try n.folded() },
         "AveragePool": { n, _ in try n.pool(takesLargest: false) },
         "MaxPool": { n, _ in try n.pool(takesLargest: true) },
     ]
 
-    private func windows(taps: [Int], isTransposed: Bool = false) throws -> [Window] {
-        let sides = try Array(self[0].sizes.dropFirst(2))
+    private func windows(taps: [Int], sides given: [Int]? = nil, isTransposed: Bool = false) throws -> [Window] {
+        let sides = try given ?? Array(self[0].sizes.dropFirst(2))
         let (ones, zeros) = (sides.map { _ in 1 }, sides.map { _ in 0 })
         let (strides, dilations) = (try node.integers("strides") ?? ones, try node.integers("dilations") ?? ones)
         let (pads, extras) = (try repairedPads() ?? zeros + zeros, try node.integers("output_padding") ?? zeros)
@@ -156,6 +157,19 @@ extension Operator {
             y = try builder.selected(y, axis: 1 + axis, window.places(builder), targetLength: window.length)
         }
         return y.restored(from: [0] + Array(2..<x.rank) + [1])
+    }
+
+    /// Adds up patches `[N, C · taps, stops]` where they lie in an image.
+    private func folded() throws -> View {
+        let (x, windows) = (try self[0], try windows(taps: integers(2), sides: integers(1)))
+        let (taps, stops) = (windows.map(\.taps), windows.map(\.stops))
+        try require(x.rank == 3, "its patches need three axes")
+        let outer = [x.sizes[0], x.sizes[1] / taps.reduce(1, *)]
+        let patches = try builder.reshaped(x, outer + taps + stops)
+            .transposed([0, 1] + windows.indices.flatMap { [2 + windows.count + $0, 2 + $0] })
+        return try zip(2..., windows).reduce(builder.dense(patches, outer + zip(stops, taps).map(*))) {
+            try builder.selected($0, axis: $1.0, $1.1.places(builder), targetLength: $1.1.length)
+        }
     }
 
     private func pool(takesLargest: Bool) throws -> View {

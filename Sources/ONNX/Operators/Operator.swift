@@ -7,18 +7,21 @@ struct Operator {
 
     let node: Node
     let builder: PlanBuilder
+    let operatorSet: Int
     /// An array each, none if it is left out, or those of a sequence.
     let inputs: [[View]]
 
-    private static let table = [arithmetic, reductions, constants, views, copies, layers, windows].reduce(into: Table())
-    {
+    private static let table = [arithmetic, reductions, constants, views, copies, layers, windows, sequences].reduce(
+        into: Table()
+    ) {
         $0.merge($1) { first, _ in first }
     }
-    static let names = Set(table.keys).union(["Split", "SplitToSequence"])
+    static let names = Set(table.keys).union(["GRU", "Split", "SplitToSequence"])
 
     /// The same form as ``inputs``.
     func outputs() throws -> [[View]] {
         if let lower = Self.table[node.operation] { return [[try lower(self, builder)]] }
+        if node.operation == "GRU" { return try recurrentStates().map { [$0] } }
         return node.operation == "Split" ? try parts().map { [$0] } : [try parts()]
     }
 
@@ -100,7 +103,8 @@ extension Graph {
                         name.isEmpty || values[name] != nil, "nothing that dmd2 knows computes its input \(name)")
                     return name.isEmpty ? [] : values[name] ?? []
                 }
-                let outputs = try Operator(node: node, builder: builder, inputs: inputs).outputs()
+                let outputs = try Operator(node: node, builder: builder, operatorSet: operatorSet, inputs: inputs)
+                    .outputs()
                 try require(
                     outputs.joined().allSatisfy { $0.rank <= Limit.rank }, "it has more than \(Limit.rank) axes")
                 values.merge(zip(node.outputs, outputs)) { $1 }

@@ -4,7 +4,11 @@ import DMDTensors
 // Products, attention and norms, on the kernels that our own networks use.
 extension PlanBuilder {
     /// Einstein's sum of two operands, whose axes have these labels. Axes of size 1 are broadcast.
-    func contracted(_ a: View, _ aLabels: [Int], _ b: View, _ bLabels: [Int], to labels: [Int]) throws -> View {
+    ///
+    /// A node keeps one packed weight, so a node with several must turn `packsWeight` off.
+    func contracted(
+        _ a: View, _ aLabels: [Int], _ b: View, _ bLabels: [Int], to labels: [Int], packsWeight: Bool = true
+    ) throws -> View {
         try require(
             aLabels.count == a.rank && bLabels.count == b.rank && Set(labels).isSubset(of: aLabels + bLabels)
                 && [aLabels, bLabels, labels].allSatisfy { Set($0).count == $0.count },
@@ -31,7 +35,7 @@ extension PlanBuilder {
         }
         func count(_ axes: [Int]) -> Int { axes.reduce(1) { $0 * sizes[$1] } }
         let y: View
-        if pairs.isEmpty, dependence(b) == .weights, count(rows) > batch {
+        if packsWeight, pairs.isEmpty, dependence(b) == .weights, count(rows) > batch {
             y = try convolved(
                 dense(a.transposed(rows + inner), [1, 1, count(rows), count(inner)]),
                 dense(b.transposed(columns + inner), [count(columns), count(inner)]))
