@@ -116,9 +116,9 @@ let package = Package(
         module("Pages", ["DMDRuns", "DMDCoordination"] + nio, plainSettings + [optimisedForSize]),
         // The method and the networks
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
-        module("Diffusion", ["DMDTensors", "DMDKernels"], hotSettings),
+        module("Diffusion", ["DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "CDMDXGBoost"], hotSettings),
-        module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], settings + [optimisedForSize]),
+        module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
         module(
             "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
@@ -166,7 +166,7 @@ let package = Package(
             [
                 "DMDONNX", "DMDPublished", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDArrays",
                 "DMDRules", "DMDShowers", "DMDModels", "DMDLibrary", "DMDKernels", "DMDFiles", "DMDEvaluation",
-                "DMDDiffusion", "DMDDatasets", "DMDCoordination", logging,
+                "DMDDiffusion", "DMDDatasets", "DMDCoordination", "DMDCommunication", logging,
             ]),
         module(
             "Forecasts",
@@ -226,7 +226,7 @@ let package = Package(
             "Models",
             [
                 "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDDatasets", "DMDFiles", "DMDEvaluation", "DMDTestSupport",
+                "DMDDatasets", "DMDFiles", "DMDEvaluation", "DMDONNX", "DMDTestSupport",
             ],
             resources: [.copy("Fixtures")]),
         tests(

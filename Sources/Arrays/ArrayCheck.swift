@@ -9,6 +9,8 @@ import Foundation
 extension ArrayKind {
     package func notes(on source: any ExampleSource) throws -> [String] {
         guard let arrays = source.arrayData else { return [] }
+        // A fault in them must not wait for the evaluation.
+        _ = try GivenSamples(self, ArrayExamples(arrays: arrays))
         var bounds = ArrayBounds(arrays)
         let indices = slices(of: arrays, mostNumbers: 1 << 21)
         try arrays.forEachRow(indices) { bounds.add($1) }

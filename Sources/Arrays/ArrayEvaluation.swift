@@ -111,7 +111,8 @@ extension ArrayKind {
         let (ranks, generators) = (stage.ranks, stage.generators)
         let tests = (
             teacher: try ranks.test(0) {
-                try measure(sets.teacher, networkCalls: generators.teacherSampler.networkCalls)
+                try measure(
+                    sets.teacher, networkCalls: judged.givenSamples == nil ? generators.teacherSampler.networkCalls : 0)
             },
             student: try ranks.test(1) {
                 try measure(sets.student, networkCalls: generators.studentSampler.networkCalls)

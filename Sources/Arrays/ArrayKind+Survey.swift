@@ -24,7 +24,7 @@ extension ArrayKind {
         let (network, hasCurves) = (draft.run.network, !draft.run.data.transform.dividesEnergy)
         draft.run.network.readsMaps = network.hasMapConditions && [nil, .grid].contains(draft.givenType) && hasCurves
         let (shape, examples) = (network.exampleShape, try Self(draft.run).open())
-        if hasCurves, !draft.run.teacher.isGiven {
+        if hasCurves, !draft.run.teacher.isGiven, network.mask == nil {
             let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
             let values = try examples.examples(some).pixels
             let shareOfZeros = Double(values.count { $0 == 0 }) / Double(values.count)

@@ -3,6 +3,7 @@ package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
 package import DMDModels
+import DMDONNX
 package import DMDRules
 package import DMDRuns
 import DMDTensors
@@ -62,6 +63,7 @@ package struct PlainArrayKind: ArrayKind {
     private static let ownKeys = [
         ownKey("data.values") { !$0.values.names.isEmpty },
         ownKey("data.conditions") { !$0.conditions.isEmpty },
+        ownKey("data.mask") { !$0.mask.isEmpty },
         ownKey("data.examples") { $0.examples == .files },
         ownKey("data.transform") { $0.transform != .auto && $0.transform != .linear },
         ownKey("data.whitening") { $0.whitening > 0 },
@@ -80,6 +82,18 @@ package struct PlainArrayKind: ArrayKind {
         ConfigurationRelation("data.whitening", ["data.transform"]) {
             $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || $0.teacher.isONNX || Self($0).keepsEarlierWays)
                 ? "does not go with data.transform \($0.data.transform.rawValue) here; use auto, or leave it out" : nil
+        },
+        ConfigurationRelation("data.known", ["data.mask"]) {
+            $0.data.mask.isEmpty && !$0.data.known.isEmpty ? "needs data.mask, which says where its values hold" : nil
+        },
+        ConfigurationRelation("data.mask", ["data.transform", "data.whitening", "data.calorimeter"]) {
+            !$0.data.mask.isEmpty
+                && ($0.data.whitening > 0 || !$0.data.calorimeter.isEmpty || Self($0).keepsEarlierWays)
+                ? "does not go with data.whitening, data.calorimeter or an old run.defaults; leave these out" : nil
+        },
+        ConfigurationRelation("teacher.samples", ["teacher.weights", "data.source"]) {
+            $0.teacher.samples.isEmpty || $0.teacher.isONNX && matches($0)
+                ? nil : "is for an ONNX teacher of arrays; leave it out"
         },
         ConfigurationRelation("data.periodicAxis", ["data.source", "network.type"]) {
             $0.network.periodicAxis > 0 && $0.network.arraySizes.isEmpty
@@ -120,8 +134,8 @@ extension ArrayKind {
         if configuration.network.readsMaps {
             configuration.network.conditionArrays = arrays.conditionFields.map(ConditionArray.init)
         }
-        if configuration.run.defaults > 5 { try configuration.network.graph?.checkOrder(of: arrays.conditionFields) }
-        try configuration.network.graph?.checkReads(arrays)
+        try configuration.useConditions(arrays.conditionFields, exampleSizes: arrays.sizes)
+        try configuration.network.graph?.checkReads(values: arrays.valueFields)
     }
 
     /// Sets the networks' input dimensions for arrays of these sizes. The number of values depends on the transform too, and is
@@ -155,9 +169,17 @@ extension ArrayKind {
         let data = configuration.data
         guard case .file(let path) = data.source else { preconditionFailure("ArrayKind: \(data.source) is no file") }
         try data.table.checkApply(to: path)
-        return try ArrayData(
+        return try openArrays(at: path)
+    }
+
+    /// Reads files as it reads the data's.
+    func openArrays(at path: String) throws(DatasetError) -> ArrayData {
+        let data = configuration.data
+        var arrays = try ArrayData(
             path: path, values: data.values.names, conditions: data.conditions, layout: data.examples,
             order: keepsEarlierWays ? .characters : .numbers, hints: configuration.tableHints)
+        if !data.mask.isEmpty { try arrays.useMask(data.mask, known: data.known) }
+        return arrays
     }
 
     /// True for a run that a version up to 4662535 began. It keeps that version's order of files and its transform, also if it has
@@ -208,6 +230,27 @@ extension ArrayKind {
                 let split = split(count: count)
                 return Subset.bitmap(of: heldOut ? split.heldOut : split.training, below: count)
             })
+    }
+}
+
+extension RunConfiguration {
+    /// Gives the network its mask among these conditions. Throws: if they do not fit the mask, or an ONNX teacher.
+    package mutating func useConditions(_ fields: [Field], exampleSizes sizes: [Int]) throws(DatasetError) {
+        guard let graph = network.graph else {
+            // Our own networks get a number for each class, and have 0 in place of known values.
+            let encoded = fields.map { Field(name: $0.name, sizes: ConditionArray($0).sizes) }
+            network.mask =
+                data.mask.isEmpty ? nil : try EntryMask(data.mask, known: "", among: encoded, exampleSizes: sizes)
+            return
+        }
+        let (names, width) = (data.maskNames.map(ArrayFile.fieldName), graph.conditions.reduce(0) { $0 + $1.width })
+        let unread = zip(fields, fields.ranges).filter { $1.lowerBound >= width && names.contains($0.name) }.map(\.0)
+        let read = fields.filter { !unread.contains($0) }
+        if run.defaults > 5 { try graph.checkOrder(of: read) }
+        try graph.checkReads(conditions: read)
+        network.maskFields = unread.isEmpty ? nil : unread
+        network.mask =
+            data.mask.isEmpty ? nil : try EntryMask(data.mask, known: data.known, among: fields, exampleSizes: sizes)
     }
 }
 

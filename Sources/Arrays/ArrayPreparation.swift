@@ -90,12 +90,14 @@ extension ArrayKind {
         let preparation = preparation(of: arrays, byNew: transform, notes: notes)
         // The rules make several copies.
         let indices = slices(of: arrays, mostNumbers: count * arrays.valueFields.width)
-        var rows: [[Float]] = []
+        var (rows, conditions): ([[Float]], [[Double]]) = ([], [])
         try arrays.forEachRow(indices.spread(atMost: mostSampled(of: arrays) / 2)) { number, row in
             let numbers = transform.encoded(
                 row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
             rows.append(Array(numbers[transform.networkPlaces]))
+            if transform.mask != nil { conditions.append(row.conditions) }
         }
+        rows = transform.mask?.imputed(rows.map { $0.map(Double.init) }, conditions).map { $0.map(Float.init) } ?? rows
         return (rows, observables(transform, sample: []), preparation)
     }
 
@@ -180,7 +182,7 @@ extension ArrayKind {
             keepsEarlierWays && arrays.form == nil && !arrays.hasReversedAxes
             && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
         let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
-        let sample = try arrays.rows(indices)
+        let sample = try imputed(arrays.rows(indices), arrays.entryMask)
         let (transform, notes): (ArrayTransform, [String]) = try {
             if kind == .unchanged {
                 let (ranges, read) = (try arrays.conditionRanges(), configuration.network.conditionArrays ?? [])
@@ -197,14 +199,54 @@ extension ArrayKind {
                     kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
                     whitening: configuration.data.whitening, isEarlier: isEarlier
                 ) { needsValues, visit in
-                    try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { visit($1) }
+                    try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { _, row in
+                        guard let mask = arrays.entryMask else { return visit(row) }
+                        visit(
+                            (
+                                row.values.indices.map {
+                                    (mask.isDrawn($0, row.conditions) ? row : sample[0]).values[$0]
+                                }, row.conditions
+                            ))
+                    }
                 }
                 return (learnt, isEarlier ? [noteOnEarlierWays] : [])
             } catch let fault as ArrayFault {
                 throw arrays.error(about: fault, example: fault.example.map { indices[$0] })
             }
         }()
-        return (transform, notes + (try self.notes(on: sample, of: arrays, transform)))
+        return (transform.masked(by: arrays.entryMask), notes + (try self.notes(on: sample, of: arrays, transform)))
+    }
+
+    /// The examples from which a transform learns under a mask. Throws: if the mask leaves nothing to learn.
+    private func imputed(_ rows: [ArrayData.Row], _ mask: EntryMask?) throws(DatasetError) -> [ArrayData.Row] {
+        guard let mask else { return rows }
+        func holdsWhereDrawn(_ test: (ArrayData.Row, Int) -> Bool) -> Bool {
+            rows.allSatisfy { row in
+                row.values.indices.allSatisfy { !mask.isDrawn($0, row.conditions) || test(row, $0) }
+            }
+        }
+        guard !holdsWhereDrawn({ _, _ in false }),
+            holdsWhereDrawn({ $0.conditions[mask.flags.place(ofEntry: $1)] == 1 })
+        else {
+            throw .unusable(
+                source: "data.mask", problem: "it must be 1 for the entries that are generated, and 0 for the others")
+        }
+        let imputed = mask.imputed(rows.map(\.values), rows.map(\.conditions))
+        if rows.count > 1, imputed.joined().allSatisfy({ $0 == imputed[0][0] }) {
+            throw .unusable(
+                source: "data.mask",
+                problem: "the data have one value wherever it is 1; invert it, so that it is 0 for the padding")
+        }
+        if let known = mask.known, !configuration.teacher.isGiven,
+            holdsWhereDrawn({ $0.conditions[known.place(ofEntry: $1)] == $0.values[$1] })
+        {
+            throw .unusable(
+                source: "data.known",
+                problem:
+                    "it has the values that are to be generated; invert the mask if it is 1 for the known entries, or else set data.known to 0 where the mask is 1"
+            )
+        }
+        return zip(imputed, rows).map { ($0, $1.conditions) }
     }
 
     private var noteOnEarlierWays: String {

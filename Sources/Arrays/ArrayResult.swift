@@ -8,7 +8,7 @@ package import DMDTraining
 package struct ArrayResult: EvaluationResult, Codable, Equatable {
     /// The figures of one generator. Those that need more examples are nil.
     package struct Generator: Codable, Sendable, Equatable {
-        /// Network calls for one example.
+        /// Network calls for one example; 0 for `teacher.samples`.
         package let networkCalls: Int
         /// The Fréchet distance of the observables to those of held-out data; lower is better.
         @OrNull package var frechetDistance: Double?
@@ -46,7 +46,10 @@ extension ArrayResult {
     package var summary: EvaluationSummary {
         func figure(_ value: Double?) -> String { value.map(NumberText.figure) ?? "–" }
         func row(_ name: String, _ generator: Generator) -> [String] {
-            [name, NumberText.count(generator.networkCalls), figure(generator.frechetDistance)]
+            [
+                name, generator.networkCalls > 0 ? NumberText.count(generator.networkCalls) : "–",
+                figure(generator.frechetDistance),
+            ]
         }
         var summary = EvaluationSummary(
             table: [

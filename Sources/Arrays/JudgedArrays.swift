@@ -18,6 +18,7 @@ struct JudgedArrays: JudgedData {
     /// Those of each place, in the units of the data.
     let conditions: [[Double]]
     let observer: ArrayObserver
+    let givenSamples: Tensor?
     let fields: ArrayTransform.Fields
 
     private let kind: any ArrayKind, source: any OriginalArrays, prepared: PreparedArrays
@@ -30,8 +31,11 @@ struct JudgedArrays: JudgedData {
     init(_ kind: any ArrayKind, _ source: any OriginalArrays) throws {
         let (prepared, split) = (try kind.preparedExamples(), kind.split(count: source.count))
         let count = kind.evaluatedCount(of: source)
-        let heldOut = split.heldOut.spread(atMost: count)
-        indices = heldOut + split.training.spread(count: count - heldOut.count)
+        let given = try GivenSamples(kind, source)
+        let usable = [split.heldOut, split.training].map { all in given.map { all.filter($0.hasPartner) } ?? all }
+        let heldOut = usable[0].spread(atMost: count)
+        indices = heldOut + usable[1].spread(count: min(usable[1].count, count - heldOut.count))
+        givenSamples = try given?.samples(for: indices)
         (certifyingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
         conditions = try prepared.conditions(indices)
         (self.kind, self.source, self.prepared) = (kind, source, prepared)

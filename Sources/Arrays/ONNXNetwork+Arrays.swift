@@ -16,32 +16,31 @@ extension ONNXNetwork {
         }
     }
 
-    /// Throws unless the arrays have the sizes of the inputs. They may be flat, and several columns may make up one input.
-    func checkReads(_ arrays: ArrayData) throws(DatasetError) {
-        func fit(_ fields: [Field], _ ports: [GraphPort]) -> Bool {
-            let places = ports.map(\.width).consecutiveRanges
-            return fields.width == places.last?.upperBound ?? 0
-                && zip(fields, fields.ranges).allSatisfy { field, own in
-                    let axes = field.sizes.filter { $0 > 1 }
-                    return zip(ports, places).contains { port, range in
-                        own.clamped(to: range) == own
-                            && (axes.count < 2 || port.sizes.filter { $0 > 1 }.suffix(axes.count) == axes)
-                    }
-                }
+    func checkReads(values: [Field]) throws(DatasetError) { try check(values, fit: [noisy], key: "data.values") }
+    func checkReads(conditions fields: [Field]) throws(DatasetError) {
+        try check(fields, fit: conditions, key: "data.conditions")
+    }
+
+    /// Throws unless the arrays have the sizes of the inputs. They may be flat, and several may make up one input.
+    private func check(_ fields: [Field], fit ports: [GraphPort], key: String) throws(DatasetError) {
+        if let words = fields.first(where: { $0.words != nil }) {
+            throw .badArray(
+                name: words.name, problem: "it has words; give the numbers that the teacher saw in its training")
         }
-        for (key, fields, ports) in [
-            ("data.values", arrays.valueFields, [noisy]), ("data.conditions", arrays.conditionFields, conditions),
-        ] {
-            if let words = fields.first(where: { $0.words != nil }) {
-                throw .badArray(
-                    name: words.name, problem: "it has words; give the numbers that the teacher saw in its training")
+        let places = ports.map(\.width).consecutiveRanges
+        let haveAxes = zip(fields, fields.ranges).allSatisfy { field, own in
+            let axes = field.sizes.filter { $0 > 1 }
+            return zip(ports, places).contains { port, range in
+                let isPartOfRow = port.sizes.count == 1 && own != range
+                return own.clamped(to: range) == own
+                    && (axes.count < 2 || isPartOfRow || port.sizes.filter { $0 > 1 }.suffix(axes.count) == axes)
             }
-            guard !fit(fields, ports) else { continue }
-            throw .unusable(
-                source: key,
-                problem: "an example has \(fields.map { "\($0.name) \($0.sizes)" }.listed()), but the teacher reads "
-                    + (ports.isEmpty ? "no conditions" : ports.map { "\($0.name) \($0.sizes)" }.listed())
-                    + "; give the arrays as it saw them in its training, in this order")
         }
+        guard !haveAxes || fields.width != places.last?.upperBound ?? 0 else { return }
+        throw .unusable(
+            source: key,
+            problem: "an example has \(fields.map { "\($0.name) \($0.sizes)" }.listed()), but the teacher reads "
+                + (ports.isEmpty ? "no conditions" : ports.map { "\($0.name) \($0.sizes)" }.listed())
+                + "; give the arrays as it saw them in its training, in this order")
     }
 }

@@ -1,3 +1,4 @@
+package import DMDFiles
 package import DMDTensors
 
 /// A backbone with its ``Preconditioning``: it returns the clean image of x0 + sigma eps.
@@ -17,6 +18,9 @@ package struct Denoiser: Sendable {
     package var startPatterns: [Pattern] = []
     /// Nil unless the network's labels are clusters.
     package var clusters: ExampleClusters?
+    package var guidance = Guidance()
+    /// It reads the numbers of a condition. Nil if all entries are drawn.
+    package var mask: EntryMask?
 
     /// One of some orthonormal images, and the statistics of the data along it.
     package struct Pattern: Sendable {
@@ -82,7 +86,32 @@ package struct Denoiser: Sendable {
             backbone(x, embedding, features: [], wantsOutput: true, weights)
         }
         let images = blend(x, sigma.map(preconditioning.skip), output[0], sigma.map(preconditioning.output))
-        return preconditioning.directScale == nil ? images : addingBaseline(to: images, condition)
+        return completed(preconditioning.directScale == nil ? images : addingBaseline(to: images, condition), condition)
+    }
+
+    /// Gives the entries that are not drawn their values. No gradient passes there.
+    package func completed(_ x: Variable, _ condition: Condition) -> Variable {
+        guard let mask else { return x }
+        let rows = Observation.ofSamples(x) { example, index in
+            Observation(mask.completed(example, condition.numbers[index])) {
+                mask.cleared($0, condition.numbers[index])
+            }
+        }
+        return reshape(rows, x.shape)
+    }
+
+    /// For each image, the entries that are drawn; nil without a mask.
+    package func drawnEntries(_ condition: Condition) -> [[Int]]? {
+        mask.map { mask in
+            condition.numbers.map { numbers in (0..<shape(1).count).filter { mask.isDrawn($0, numbers) } }
+        }
+    }
+
+    /// A gradient at images, without the entries that are not drawn.
+    func cleared(_ gradient: Tensor, _ condition: Condition) -> Tensor {
+        guard let mask else { return gradient }
+        let rows = condition.numbers.enumerated().flatMap { mask.cleared(gradient.samples($0..<$0 + 1).elements, $1) }
+        return Tensor(rows, gradient.shape)
     }
 
     func addingBaseline(to x: Variable, _ condition: Condition, times factor: Float = 1) -> Variable {
@@ -127,29 +156,4 @@ package struct Denoiser: Sendable {
 /// x + sigma noise, one sigma per image.
 package func noised(_ x: Variable, sigma: [Float], noise: Tensor) -> Variable {
     blend(x, sigma.map { _ in 1 }, Variable(noise), sigma)
-}
-
-extension Denoiser {
-    /// The denoised images under classifier-free guidance (Ho and Salimans 2022): uncond + scale (cond - uncond),
-    /// `cond` denoised under the condition and `uncond` without one.
-    ///
-    /// The denoised image is linear in the network's output, so guidance of epsilon, v or velocity gives the same
-    /// result. With scale 1 the result is `cond`, and takes one call of the network instead of two.
-    /// Shapes: x and the result `[N, H, W, C]`; sigma `[N]`.
-    package func guided(
-        _ x: Variable, sigma: [Float], condition: Condition, scale: Float, _ weights: BoundWeights
-    ) -> Variable {
-        let conditional = self(x, sigma: sigma, condition: condition, weights)
-        return guided(conditional, from: x, sigma: sigma, condition: condition, scale: scale, weights)
-    }
-
-    /// The same, if `conditional` is known already.
-    package func guided(
-        _ conditional: Variable, from x: Variable, sigma: [Float], condition: Condition, scale: Float,
-        _ weights: BoundWeights
-    ) -> Variable {
-        if scale == 1 { return conditional }
-        let unconditional = self(x, sigma: sigma, condition: condition.nothing, weights)
-        return blend(unconditional, sigma.map { _ in 1 - scale }, conditional, sigma.map { _ in scale })
-    }
 }

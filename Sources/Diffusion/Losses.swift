@@ -34,8 +34,9 @@ package func weightedSquaredError(_ denoised: Tensor, _ clean: Tensor, weights: 
 /// L = ½ mean (g²), the value of ½ mean (x - stopgrad(x - g))², with dL/dx = g / (number of elements).
 /// The loss returned is without the weight; the gradient is with it.
 /// Shapes: all `[N, H, W, C]`: the student's images and both denoised versions of their noised copies.
+/// Under a mask, w is the mean over the `drawnCounts` entries of each image that can differ.
 package func distributionMatchingLoss(
-    images: Tensor, teacher: Tensor, critic: Tensor, weight lossWeight: Float = 1
+    images: Tensor, teacher: Tensor, critic: Tensor, weight lossWeight: Float = 1, drawnCounts: [Int]? = nil
 ) -> (loss: LossGradient, direction: Tensor) {
     precondition(
         images.shape == teacher.shape && images.shape == critic.shape,
@@ -51,7 +52,7 @@ package func distributionMatchingLoss(
         let range = n * count..<(n + 1) * count
         let weight = Float(
             VectorMath.sums(of: x + n * count, minus: teacherValues + n * count, count: count).magnitudes
-                / Double(count))
+                / Double(drawnCounts?[n] ?? count))
         for index in range {
             let quotient = (criticValues[index] - teacherValues[index]) / weight
             directions[index] = abs(quotient) < .infinity ? quotient : 0
@@ -71,7 +72,7 @@ package func criticLossWeights(sigma: [Float], _ preconditioning: Preconditionin
         // This is the teacher's weight in the form that DMD2 uses, which rounds differently.
         let dataVariance = preconditioning.sigmaData * preconditioning.sigmaData
         return sigma.map { 1 / ($0 * $0) + 1 / dataVariance }
-    case .epsilon, .v, .flow, .reverseFlow, .x0, .denoiser: return sigma.map(preconditioning.lossWeight)
+    case .epsilon, .v, .flow, .reverseFlow, .x0, .denoiser, .score: return sigma.map(preconditioning.lossWeight)
     }
 }
 

@@ -9,6 +9,8 @@ import Glibc
 package struct NoiseSchedule: Sendable {
     /// x0 + s eps, s from 0.002 to 80 as in ``KarrasSchedule``.
     package static let karras = NoiseSchedule(.karras)
+    /// The same for a network that is told s.
+    static let sigmas = NoiseSchedule(.karras, time: .sigma)
     /// √ā x0 + √(1 - ā) eps: the schedule of Stable Diffusion v1.5 and XL.
     package static let stableDiffusion = NoiseSchedule(.stableDiffusion)
     /// The same with the schedule of Ho et al. 2020.
@@ -93,6 +95,9 @@ package struct NoiseSchedule: Sendable {
         precondition((0..<Self.levels).contains(index), "NoiseSchedule: level \(index) of \(Self.levels)")
         return process.sigma(index)
     }
+
+    /// From the least noise to the most.
+    package var range: ClosedRange<Double> { Double(sigma(0))...Double(sigma(Self.levels - 1)) }
 
     /// The sigmas of several levels.
     package func sigmas(_ indices: [Int]) -> [Float] { indices.map(sigma) }

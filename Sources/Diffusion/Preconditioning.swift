@@ -17,11 +17,17 @@ package enum Prediction: String, Sendable, CaseIterable, Codable {
     case x0
     /// The clean image, given x0 + s eps and s: a network with its own preconditioning.
     case denoiser
+    /// The gradient of the logarithm of the density at the noisy image of the schedule's process (Song et al. 2021).
+    case score
+
+    /// True if an error in the output enters the image times sigma, so that samples must not start far up.
+    package var magnifiesErrors: Bool { self == .epsilon || self == .score }
 
     /// The schedule that most such networks are trained with.
     package var usualSchedule: NoiseSchedule {
         switch self {
         case .edm, .denoiser: .karras
+        case .score: .sigmas
         case .epsilon, .v, .x0: .ddpm
         case .flow, .reverseFlow: .flow
         }
@@ -41,6 +47,7 @@ package enum Prediction: String, Sendable, CaseIterable, Codable {
 /// | reverseFlow | 1/(1+s) | s/(1+s) | 1/(1+s) | T(s) |
 /// | x0 | 0 | 1 | alpha | T(s) |
 /// | denoiser | 0 | 1 | 1 | s |
+/// | score | 1 | s² alpha | alpha | T(s) |
 ///
 /// c_in is the process's alpha: √ā = 1/√(1+s²) where the variance is preserved, 1 - t = 1/(1+s) on the linear path. The
 /// rest follows from solving the prediction for x0.
@@ -64,7 +71,7 @@ package struct Preconditioning: Sendable, Equatable {
         if directScale != nil { return 0 }
         return switch prediction {
         case .edm: dataVariance / (sigma * sigma + dataVariance)
-        case .epsilon: 1
+        case .epsilon, .score: 1
         case .v: 1 / (1 + sigma * sigma)
         case .flow, .reverseFlow: 1 / (1 + sigma)
         case .x0, .denoiser: 0
@@ -81,6 +88,7 @@ package struct Preconditioning: Sendable, Equatable {
         case .flow: -sigma / (1 + sigma)
         case .reverseFlow: sigma / (1 + sigma)
         case .x0, .denoiser: 1
+        case .score: sigma * sigma * schedule.signal(sigma)
         }
     }
 
@@ -90,7 +98,7 @@ package struct Preconditioning: Sendable, Equatable {
         case .edm: 1 / (sigma * sigma + dataVariance).squareRoot()
         case .epsilon, .v: 1 / (1 + sigma * sigma).squareRoot()
         case .flow, .reverseFlow: 1 / (1 + sigma)
-        case .x0: schedule.signal(sigma)
+        case .x0, .score: schedule.signal(sigma)
         case .denoiser: 1
         }
     }
@@ -100,7 +108,7 @@ package struct Preconditioning: Sendable, Equatable {
         switch prediction {
         case .edm: log(sigma) / 4
         case .denoiser: sigma
-        case .epsilon, .v, .flow, .reverseFlow, .x0: schedule.time(sigma)
+        case .epsilon, .v, .flow, .reverseFlow, .x0, .score: schedule.time(sigma)
         }
     }
 
@@ -112,10 +120,11 @@ package struct Preconditioning: Sendable, Equatable {
 
     /// Returns the weight of the denoised image's squared error in training. It is 1/c_out², which gives the plain
     /// squared error of the network's own output. For `edm` this is (s² + d²) / (s d)² (Karras et al. 2022, table 1).
-    /// Networks that return the image get that too, or they would hardly learn the low levels.
+    /// Networks that return the image get that too, or they would hardly learn the low levels. A score counts as its noise does.
     package func lossWeight(_ sigma: Float) -> Float {
         switch prediction {
         case .edm, .x0, .denoiser: return (sigma * sigma + dataVariance) / ((sigma * sigmaData) * (sigma * sigmaData))
+        case .score: return 1 / (sigma * sigma)
         case .epsilon, .v, .flow, .reverseFlow:
             let output = output(sigma)
             return 1 / (output * output)

@@ -50,7 +50,8 @@ package struct StudentSampler: Sendable {
     package func callAsFunction(_ x: Tensor, call: Int, condition: Condition, _ student: BoundWeights) -> Variable {
         let images = denoiser.guided(
             Variable(x), sigma: level(call, condition.count), condition: condition, scale: guidance, student)
-        return denoiser.studentRange.map { clipped(images, to: $0, leak: 0.02) } ?? images
+        return denoiser.studentRange.map { denoiser.completed(clipped(images, to: $0, leak: 0.02), condition) }
+            ?? images
     }
 
     /// Images noised to the level of a call.
@@ -75,7 +76,7 @@ package struct StudentSampler: Sendable {
     private func level(_ call: Int, _ count: Int) -> [Float] { [Float](repeating: sigmas[call], count: count) }
 }
 
-/// Draws images with a teacher, without noise after the start: equal noise gives equal images.
+/// Draws images with a teacher. Equal noise gives equal images.
 package protocol TeacherSampler: Sendable {
     /// The network calls for one image. Guidance doubles them. Levels that fall on one step of a short schedule save some.
     var networkCalls: Int { get }
@@ -215,7 +216,7 @@ package struct MultistepSampler: TeacherSampler {
         let path = AnglePath(denoiser: denoiser, weights: weights, condition: condition, guidance: guidance)
         var top = denoiser.schedule.samplingSigmas(2)[0]
         // An error in predicted noise enters the image times sigma, so the first step must not be long.
-        if denoiser.preconditioning.prediction == .epsilon {
+        if denoiser.preconditioning.prediction.magnifiesErrors {
             top = denoiser.known(min(top, 3 * levels[levels.count - 1]))
         }
         let own = levels.map(denoiser.known).filter { $0 < top }.apart(from: stops)
@@ -373,6 +374,62 @@ package struct DPMSolverSampler: TeacherSampler {
         if stops.contains(sigmas[0]) { atStop(start.value) }
         return DDIMSampler(sigmas: sigmas + [0], guidance: guidance, extrapolates: true)
             .sample(denoiser, weights, from: start, condition: condition) { if stops.contains($0) { atStop($1) } }
+    }
+}
+
+/// The ancestral sampler of Ho et al. 2020, which adds new noise in each step, and so forgets its earlier errors. With a corrector, it is
+/// the predictor-corrector sampler of Song et al. 2021. The first noise of an image is the seed of its later noise.
+///
+/// Formula, with q = s'/s: x' = D + q² (x - D) + s' √(1 - q²) z. Before that, the corrector takes a step of Langevin's
+/// dynamics, x + 2 r² (D - x) + 2 r s c z, where r is the ratio of signal to noise and c the factor of its noise.
+package struct AncestralSampler: TeacherSampler {
+    private let steps: Int
+    private let guidance: Float
+    private let logSigma: (mean: Double, deviation: Double)
+    private let correctorNoise: Float?
+
+    private static let signalToNoise: Float = 0.2
+
+    /// `correctorNoise` is c; nil for no corrector. The other arguments are those of ``MultistepSampler``.
+    package init(
+        steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double), correctorNoise: Float? = nil
+    ) {
+        precondition(steps >= 2, "AncestralSampler: \(steps) steps")
+        (self.steps, self.guidance, self.logSigma, self.correctorNoise) = (steps, guidance, logSigma, correctorNoise)
+    }
+
+    package var networkCalls: Int { steps * (correctorNoise == nil ? 1 : 2) * (guidance == 1 ? 1 : 2) }
+
+    package func sample(
+        _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
+        atStop: (Tensor) -> Void
+    ) -> Tensor {
+        let span = exp(logSigma.mean - 3.5 * logSigma.deviation)...exp(logSigma.mean + 3 * logSigma.deviation)
+        let ends = span.clamped(to: denoiser.schedule.range)
+        let own = KarrasSchedule(sigmaMin: ends.lowerBound, sigmaMax: ends.upperBound, levels: steps).descending
+        let sigmas = Set(own.map(denoiser.known) + stops).sorted(by: >)
+        let streams = (0..<condition.count).map { image in
+            let seed = noise.samples(image..<image + 1).elements.prefix(2).reduce(UInt64(0)) {
+                $0 << 32 | UInt64($1.bitPattern)
+            }
+            return RandomStream(seed: seed, purpose: .samplerNoise)
+        }
+        func each(_ value: Float) -> [Float] { streams.map { _ in value } }
+        var (x, moves) = (denoiser.addingBaseline(to: scale(Variable(noise), by: sigmas[0]), condition), 0)
+        func move(at sigma: Float, keeping kept: Float, adding deviation: Float) {
+            let clean = denoiser.guided(x, sigma: each(sigma), condition: condition, scale: guidance, .frozen(weights))
+            let fresh = streams.flatMap { $0.normal(denoiser.shape(1), step: moves, firstSample: 0).elements }
+            x = noised(
+                blend(x, each(kept), clean, each(1 - kept)), sigma: each(deviation), noise: Tensor(fresh, noise.shape))
+            moves += 1
+        }
+        for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
+            if stops.contains(sigma) { atStop(x.value) }
+            let (r, kept) = (Self.signalToNoise, next * next / (sigma * sigma))
+            if let correctorNoise { move(at: sigma, keeping: 1 - 2 * r * r, adding: 2 * r * sigma * correctorNoise) }
+            move(at: sigma, keeping: kept, adding: next * (1 - kept).squareRoot())
+        }
+        return x.value
     }
 }
 

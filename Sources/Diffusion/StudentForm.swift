@@ -1,3 +1,5 @@
+package import DMDFiles
+
 /// All that a student does around its network: its start, its calls and its range. The sampler and every export read it.
 ///
 /// Formula (Yin et al. 2024, section 4.4): each call adds noise to the result of the one before, and denoises it. Before the first, that
@@ -7,7 +9,7 @@ package struct StudentForm: Sendable {
     ///
     ///     x = y + noise · (standard normal numbers);  y = baseline · b + skip · x + output · network(input · x, time)
     ///
-    /// Then y is clipped to `least...most`.
+    /// Then y is clipped to `least...most`, and completed as any mask says.
     package struct Call: Sendable, Codable {
         package let noise: Float, input: Float, skip: Float, output: Float, baseline: Float
         package var time: Float, least: Float, most: Float
@@ -16,6 +18,7 @@ package struct StudentForm: Sendable {
     /// The noise level of each call.
     package let sigmas: [Float]
     package var calls: [Call]
+    package let mask: EntryMask?
     package let patterns: [(direction: [Float], mean: Float, gain: Float)]
 
     /// `sigmas` are the levels that the student was trained at. Traps: unless there are some, and they descend strictly.
@@ -27,7 +30,7 @@ package struct StudentForm: Sendable {
         let (startsWhite, range) = (
             denoiser.baseline == nil && denoiser.startPatterns.isEmpty, denoiser.studentRange ?? -3e38...3e38
         )
-        self.sigmas = known
+        (self.sigmas, mask) = (known, denoiser.mask)
         calls = known.enumerated().map { number, sigma in
             Call(
                 noise: number == 0 && startsWhite ? c.start(sigma) : sigma, input: c.input(sigma), skip: c.skip(sigma),

@@ -76,6 +76,22 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
         set { frozenNames = newValue.isEmpty ? nil : newValue }
     }
     private var frozenNames: [String]?
+    /// For each condition of an ONNX file, what stands for none: a number, `same` or `stored`.
+    package var unconditional: [String] {
+        get { unconditionalValues ?? [] }
+        set { unconditionalValues = newValue.isEmpty ? nil : newValue }
+    }
+    private var unconditionalValues: [String]?
+    /// The first and the last time at which guidance holds; empty: all.
+    package var guidedTimes: [Double] {
+        get { chosenGuidedTimes ?? [] }
+        set { chosenGuidedTimes = newValue.isEmpty ? nil : newValue }
+    }
+    private var chosenGuidedTimes: [Double]?
+    /// That of `data.mask`, in the networks' numbers.
+    package var mask: EntryMask?
+    /// The conditions after those of an ONNX file, which only the mask reads.
+    package var maskFields: [Field]?
 
     /// Width of the text encoder that is trained with the network, a multiple of 32; 0: it reads no captions.
     package var textChannels: Int

@@ -64,14 +64,13 @@ extension Denoiser {
     /// A denoiser of the configured network.
     package init(_ configuration: NetworkConfiguration) {
         self.init(
-            configuration.makeBackbone(),
-            Preconditioning(
-                prediction: configuration.prediction, schedule: configuration.noiseSchedule,
-                sigmaData: Float(configuration.sigmaData)),
+            configuration.makeBackbone(), configuration.preconditioning,
             imageShape: (configuration.resolution, configuration.imageWidth, configuration.imageChannels))
         (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
         startPatterns = configuration.startWaves.map { $0.pattern(sizes: configuration.exampleShape.sizes) }
-        clusters = configuration.exampleClusters
+        (clusters, mask) = (configuration.exampleClusters, configuration.mask)
+        guidance.times = configuration.guidedTimeRange
+        if let replace = configuration.replacingConditions { guidance.unconditional = replace }
         if case let ends = configuration.studentRange, ends.count == 2 {
             studentRange = Float(ends[0])...Float(ends[1])
         }
@@ -79,6 +78,10 @@ extension Denoiser {
 }
 
 extension NetworkConfiguration {
+    package var preconditioning: Preconditioning {
+        Preconditioning(prediction: prediction, schedule: noiseSchedule, sigmaData: Float(sigmaData))
+    }
+
     /// The faults that the kind of network finds. Only a configuration without faults can be built.
     package var faults: [NetworkFault] {
         if !sizeFaults.isEmpty { return sizeFaults }
@@ -110,11 +113,13 @@ extension NetworkConfiguration {
         if !isForeign, let (key, _) = ownStart.first(where: \.1) {
             return [NetworkFault("network.\(key)", "is for an ONNX file or a UNet2DModel; leave it out")]
         }
-        if let fault = spectrumFault ?? shadesFault ?? baselineFault { return [fault] }
+        if let fault = spectrumFault ?? shadesFault ?? baselineFault ?? guidanceFault { return [fault] }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }
-            if prediction == .denoiser { return [NetworkFault("network.prediction", "denoiser \(problem); use edm")] }
+            if prediction == .denoiser || prediction == .score {
+                return [NetworkFault("network.prediction", "\(prediction.rawValue) \(problem); use edm")]
+            }
             if noiseSchedule.timeForm != .index {
                 return [NetworkFault("network.noiseSchedule", "time \(problem); leave it out")]
             }

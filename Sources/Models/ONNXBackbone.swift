@@ -8,6 +8,8 @@ import DMDTensors
 struct ONNXBackbone: Backbone {
     let network: ONNXNetwork
     let readsPictures: Bool
+    /// The numbers of a condition after those that the network reads.
+    let unreadCount: Int
     let embeddingChannels = 0, knowsOnlySteps = true
 
     var layout: ParameterLayout { network.layout }
@@ -17,13 +19,13 @@ struct ONNXBackbone: Backbone {
     func exampleCondition(count: Int) -> Condition {
         Condition(
             labels: Array(repeating: 0, count: count),
-            numbers: Array(repeating: Array(repeating: 0, count: numberCount), count: count))
+            numbers: Array(repeating: Array(repeating: 0, count: numberCount + unreadCount), count: count))
     }
 
     /// Only puts time and conditions side by side.
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         let numbers = readsPictures && numberCount > 0 ? condition.knownLabels.map { [Float($0)] } : condition.numbers
-        let rows = zip(noiseLevels, numbers).flatMap { [network.input(forTime: $0)] + $1 }
+        let rows = zip(noiseLevels, numbers).flatMap { [network.input(forTime: $0)] + $1.prefix(numberCount) }
         return Embedding(Variable(Tensor(rows, Shape(noiseLevels.count, 1 + numberCount))))
     }
 
@@ -74,7 +76,9 @@ struct ONNXFamily: NetworkFamily {
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone {
         guard let network else { preconditionFailure("ONNXFamily: no file was read") }
-        return ONNXBackbone(network: network, readsPictures: configuration.arraySizes.isEmpty)
+        return ONNXBackbone(
+            network: network, readsPictures: configuration.arraySizes.isEmpty,
+            unreadCount: configuration.maskFields?.width ?? 0)
     }
 }
 
@@ -88,15 +92,19 @@ extension NetworkConfiguration {
     /// Why the ``graph`` cannot read the conditions of some examples; nil if it can, and for other networks.
     package func refusal(of condition: Condition) -> String? { graph?.indexCheck.fault(conditions: condition.numbers) }
 
+    /// The inputs that a student of the ``graph`` has beyond its teacher's.
+    package var maskInputs: [GraphPort] { (maskFields ?? []).map { GraphPort($0.name, sizes: $0.sizes, .float32) } }
+
     /// Takes over the network of a file and the sizes of its inputs. The data are pictures if ``arraySizes`` is empty.
     package mutating func use(_ network: ONNXNetwork) {
         graph = network
         let sizes = network.noisy.sizes
         if !arraySizes.isEmpty {
-            conditionArrays = zip(network.conditions, network.classCounts).map {
-                ConditionArray(sizes: $0.sizes, classCount: $1)
-            }
-            (arraySizes, numberCount) = (sizes.isEmpty ? [1] : sizes, network.conditions.reduce(0) { $0 + $1.width })
+            let arrays =
+                zip(network.conditions, network.classCounts).map { ConditionArray(sizes: $0.sizes, classCount: $1) }
+                + (maskFields ?? []).map(ConditionArray.init)
+            conditionArrays = arrays
+            (arraySizes, numberCount) = (sizes.isEmpty ? [1] : sizes, arrays.reduce(0) { $0 + $1.width })
         } else if sizes.count == 3 {
             (imageChannels, resolution, conditional) = (sizes[0], sizes[1], !network.conditions.isEmpty)
         }

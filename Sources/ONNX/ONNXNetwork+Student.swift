@@ -1,32 +1,43 @@
 package import DMDDiffusion
+import DMDFiles
 package import DMDKernels
 package import DMDTensors
 import Foundation
 
 extension ONNXNetwork {
-    /// The inputs of a student's model: `noise`, then `noise1` and so on for further calls, then the conditions.
-    package func studentInputs(callCount: Int) -> [GraphPort] {
+    /// The inputs of a student's model: `noise`, then `noise1` and so on for further calls, then the conditions, and `further` ones
+    /// that only its mask reads.
+    package func studentInputs(callCount: Int, further: [GraphPort] = []) -> [GraphPort] {
         let names = (0..<callCount).map { $0 == 0 ? "noise" : "noise\($0)" }
         return names.map(noisy.renamed)
-            + conditions.map { (names + ["examples"]).contains($0.name) ? $0.renamed($0.name + ".given") : $0 }
+            + (conditions + further).map {
+                (names + ["examples"]).contains($0.name) ? $0.renamed($0.name + ".given") : $0
+            }
     }
 
     /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`. `baseline` reads the
     /// numbers of all conditions.
-    package func studentFile(_ weights: NetworkWeights, _ form: StudentForm, baseline: SparseMap?, about: String)
+    package func studentFile(
+        _ weights: NetworkWeights, _ form: StudentForm, baseline: SparseMap?, further: [GraphPort] = [], about: String
+    )
         -> [UInt8]
     {
         let (calls, patterns) = (form.calls, form.patterns)
         var student = graph
         student.producer = "swift-dmd2"
         (student.nodes, student.kinds, student.listedParameters) = ([], [:], [])
-        (student.inputs, student.output) = (studentInputs(callCount: calls.count), noisy.renamed("examples"))
+        (student.inputs, student.output) = (
+            studentInputs(callCount: calls.count, further: further), noisy.renamed("examples")
+        )
         var shared = Dictionary(zip(conditions.map(\.name), student.inputs.dropFirst(calls.count).map(\.name))) { $1 }
         let trained = Dictionary(uniqueKeysWithValues: weights.named)
         for (index, array) in graph.initializers.enumerated() {
             let name = Self.weightPrefix + array.name
             (shared[array.name], student.initializers[index].name) = (name, name)
             if let tensor = trained[name] { student.initializers[index].data = Data(buffer: tensor.buffer) }
+        }
+        student.initializers.removeAll { array in
+            conditions.contains { array.name == Self.weightPrefix + $0.unconditionalName }
         }
         @discardableResult
         func add(_ operation: String, _ inputs: [String], _ integers: [String: Int] = [:], as name: String? = nil)
@@ -43,11 +54,24 @@ extension ONNXNetwork {
         }
         let timeSizes = add(
             "Concat", [add("Shape", ["noise"], ["end": 1]), constant(StoredArray(time.sizes))], ["axis": 0])
-        let guess = baseline.map { map in
+        func joinedConditions() -> String {
             let flat = student.inputs.dropFirst(calls.count).map {
                 add("Cast", [add("Flatten", [$0.name])], ["to": NumberType.float32.rawValue])
             }
-            let known = add("Concat", flat, ["axis": 1])
+            return add("Concat", flat, ["axis": 1])
+        }
+        func entries(_ source: EntryMask.Source) -> String {
+            let places = StoredArray((0..<noisy.width).map(source.place), .int64, sizes: noisy.sizes)
+            return add("Gather", [joinedConditions(), constant(places)], ["axis": 1])
+        }
+        let mask = form.mask.map {
+            (
+                isDrawn: add("Cast", [entries($0.flags)], ["to": NumberType.bool.rawValue]),
+                known: $0.known.map(entries) ?? constant(StoredArray(0))
+            )
+        }
+        let guess = baseline.map { map in
+            let known = joinedConditions()
             let terms = map.terms.map { places, weights in
                 let read = add("Gather", [known, constant(StoredArray(places))], ["axis": 1])
                 return add("Mul", [read, constant(StoredArray(weights, .float32))])
@@ -80,7 +104,9 @@ extension ONNXNetwork {
         }
         func clipped(_ number: Int, _ y: String) -> String {
             let ends = [calls[number].least, calls[number].most].map { constant(StoredArray($0)) }
-            return add("Clip", [y] + ends, as: number + 1 == calls.count ? "examples" : nil)
+            let name = number + 1 == calls.count ? "examples" : nil
+            guard let mask else { return add("Clip", [y] + ends, as: name) }
+            return add("Where", [mask.isDrawn, add("Clip", [y] + ends), mask.known], as: name)
         }
         _ = form.written(
             start: start, baseline: guess, times: { add("Mul", [$1, constant(StoredArray($0))]) },

@@ -78,6 +78,11 @@ package final class ONNXNetwork: Sendable {
         }
     }
 
+    /// The numbers of ``GraphPort/unconditionalName``; nil if the file lacks them.
+    package func storedUnconditional(of input: GraphPort) -> [Float]? {
+        graph.initializers.first { $0.name == input.unconditionalName }?.numbers.map { Float($0) }
+    }
+
     /// The batch size that the file prescribes.
     package var fixedBatch: Int? { graph.fixedBatch }
 

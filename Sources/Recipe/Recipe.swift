@@ -127,6 +127,7 @@ package struct Recipe {
 
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
+        if run.network.isForeign { try fitToTeacher(examples, sample.observables) }
         pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.startSeconds += monotonicSeconds() - start + surveySeconds
         draft.set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
@@ -251,6 +252,32 @@ package struct Recipe {
             ($0.network, $0.data.autoencoder) = (description.network, description.autoencoder ?? "")
         }
         return true
+    }
+
+    /// Times a call of somebody else's teacher, and chooses the batch and the sampler that the minutes allow. Throws if they are too few.
+    private mutating func fitToTeacher(_ examples: any ExampleSource, _ observables: any ExampleObservables) throws {
+        // A device is far faster than the processor that is timed here.
+        guard run.launch.deviceChoice.isOwnKernels else { return }
+        // The draft has the path as it was typed, which may be that of a folder.
+        var opened = run
+        if !run.teacher.isONNX { try opened.readNamedFiles(continuesRun: false) }
+        let seconds = try ThreadedTeacher(opened).secondsPerCall(batch: run.distil.batch / run.distil.microbatches)
+        if !givenKeys.contains("distil.studentUpdates") {
+            let cost = TeacherCost(secondsPerCall: seconds)
+            draft.set("smaller, so that the student of a costly teacher gets enough updates") { [budget] in
+                $0.distil.batch = cost.batch(of: $0, seconds: budget.seconds)
+            }
+            try cost.check(run, seconds: budget.seconds)
+        }
+        guard run.teacher.isONNX, !run.needsSingleSteps, run.kind is any ArrayKind,
+            givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"]),
+            let choice = SamplerChoice(
+                run, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
+        else { return }
+        let best = try choice.best(for: examples, observables)
+        draft.set("with it, the teacher's samples were nearest to the data") {
+            ($0.teacher.sampler, $0.evaluate.teacherHeunSteps) = best
+        }
     }
 
     // MARK: - Text

@@ -42,7 +42,7 @@ package enum Sizes {
         let fitting = candidates.prefix { candidate in
             guard candidate.faults.isEmpty else { return false }
             let denoiser = Denoiser(candidate)
-            return Double(denoiser.layout.parameterCount) <= mostWeights && operations(of: denoiser) <= mostOperations
+            return Double(denoiser.layout.parameterCount) <= mostWeights && denoiser.operationsPerCall <= mostOperations
         }
         return fitting.last ?? candidates[0]
     }
@@ -112,15 +112,6 @@ package enum Sizes {
         return network
     }
 
-    /// The floating-point operations of one call for one example.
-    static func operations(of denoiser: Denoiser) -> Double {
-        DryRun.calls {
-            _ = denoiser(
-                Variable(Tensor(uninitialized: denoiser.shape(1))), sigma: [1],
-                condition: denoiser.backbone.exampleCondition(count: 1), .frozen(NetworkWeights(denoiser.layout)))
-        }.sum(\.operations)
-    }
-
     // MARK: - Ranks
 
     /// The share of the cores that a launch must keep busy.
@@ -160,7 +151,7 @@ package enum Sizes {
     ) {
         func powerOfTwo(atLeast number: Double) -> Int { 1 << max(0, Int(log2(number).rounded(.up))) }
         let parts = multiple(of: run.launch.ranks, atLeast: 4)
-        let (work, regime) = (operations(of: Denoiser(run.network)), Regime(of: run.kind))
+        let (work, regime) = (Denoiser(run.network).operationsPerCall, Regime(of: run.kind))
         let usual = regime.workload(isRow: shape.gridSizes.isEmpty || work < regime.cheapCallOperations)
         let (cost, leastPart) = (max(budget.scale.squareRoot(), work / usual.callOperations), usual.leastMicrobatch)
         let wanted = powerOfTwo(atLeast: 0.7 * usual.batch * (budget.scale / cost).squareRoot())
@@ -204,7 +195,9 @@ package enum Sizes {
             // People expect their field's own figures, so these may exceed the share by half.
             let compares =
                 pace.data.comparison.seconds > 0 && judging(fewestCompared) <= 1.5 * evaluationShare * budget.seconds
-            let least = compares && fewestCompared <= mostInMemory ? fewestCompared : fewestJudged
+            // A costly teacher would spend the student's time on its verdict.
+            let isCostly = run.teacher.isGiven && judging(fewestJudged) > max(60, 2 * evaluationShare * budget.seconds)
+            let least = compares && fewestCompared <= mostInMemory ? fewestCompared : fewestJudged / (isCostly ? 3 : 1)
             run.evaluate.images = max(least, min(most, steps(in: evaluationShare * budget.seconds, taking: judging)))
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }

@@ -34,6 +34,14 @@ extension Regime {
             $0.studentSigmas(from: $0.hidingSigma)
         },
 
+        Rule(\.evaluate.teacherGuidance, "the guidance that the student learns") { $0.draft.distil.teacherGuidance },
+        Rule(\.distil.keepsGuidance, "real data are not guided") { $0.leavesData },
+        Rule(\.distil.keepsBest, "the student that is nearest to the data would be the least guided") {
+            $0.leavesData && !$0.givenKeys.contains("evaluate.student") ? false : nil
+        },
+        Rule(\.evaluate.student, "no best student is kept") {
+            $0.leavesData && !$0[\.distil.keepsBest] ? .average : nil
+        },
         Rule(\.teacher.learningRate, "lower for a large network") { $0.rate(\.teacher.learningRate).readable() },
         Rule(\.imitate.learningRate, "lower for a large network") { $0.rate(\.imitate.learningRate).readable() },
         Rule(\.distil.studentLearningRate, "lower for a large network, and for several calls") {
@@ -59,6 +67,8 @@ extension Choices {
     private static let leastDeviation = 0.01
 
     var dataDeviation: Double { max(Self.leastDeviation, fingerprint.spectrum.deviation).readable() }
+    /// True if guidance is to lead the student away from its data.
+    fileprivate var leavesData: Bool { draft.distil.teacherGuidance != 1 && !draft.data.fromTeacher }
     var hasBaseline: Bool { !self[\.network.baseline.channels].isEmpty }
     var hasOneCall: Bool { self[\.distil.studentSigmas].count == 1 }
 
@@ -69,7 +79,8 @@ extension Choices {
     }
 
     /// An error in predicted noise enters the image times sigma.
-    private var highestStart: Double { draft.network.prediction == .epsilon ? 5 : 80 }
+    private var highestStart: Double { min(draft.network.prediction == .epsilon ? 5 : 80, knownSigmas.upperBound) }
+    private var knownSigmas: ClosedRange<Double> { draft.network.noiseSchedule.range }
 
     fileprivate var lowestSigma: Double { Self.lowestDeviations * deviation }
     fileprivate var highestSigma: Double {
@@ -81,9 +92,13 @@ extension Choices {
         studentSigmas(from: first, to: Self.lastCallFraction * min(deviation, first), inSteps: max(3, calls - 1))
     }
 
-    /// A level for each call, each by the same factor below the one before.
+    /// A level for each call, each by the same factor below the one before, within the schedule of a given teacher.
     func studentSigmas(from first: Double, to last: Double, inSteps steps: Int) -> [Double] {
-        (0..<calls).map { (first * pow(last / first, Double($0) / Double(steps))).readable() }
+        let known = fingerprint.teacherIsGiven ? knownSigmas : 0...Double.infinity
+        let last = max(last, min(known.lowerBound, first / 4))
+        return (0..<calls).map {
+            min((first * pow(last / first, Double($0) / Double(steps))).readable(), known.upperBound)
+        }
     }
 
     fileprivate func index(of sigma: Double) -> Int {

@@ -102,6 +102,9 @@ extension Regime {
             return sigmas.count > 2 && sigmas[sigmas.count - 1] >= leastTrainedNoise * $0.deviation ? .last : nil
         },
 
+        Rule(\.teacher.sampler, "others would overshoot where the guidance sets in") {
+            $0.draft.needsSingleSteps ? .ddim : nil
+        },
         Rule(\.evaluate.teacherHeunSteps, 20, "a few more for data that are not whitened"),
         Rule(\.imitate.distance, "the student learns fine detail by imitation") {
             $0.hasOneCall || !$0.waves.isEmpty ? .detail : nil
@@ -113,7 +116,10 @@ extension Regime {
             $0.hasOneCall ? Int(between(small: 6, large: 4, $0.waves).rounded()) : nil
         },
 
-        withWaves(\.distil.observableShare, "summary statistics would take grain for detail") { _ in 0 },
+        Rule(\.distil.observableShare, "summary statistics would take grain for detail, or guidance for a fault") {
+            let usual = $0.draft.withPresets.distil.observableShare
+            return $0[\.distil.keepsGuidance] ? 0 : between(small: usual, large: 0, $0.waves)
+        },
         withWaves(\.distil.coverageShare, "summary statistics would take grain for detail") { _ in 0 },
         // With several calls, matching soon reaches the teacher.
         withWaves(\.distil.ganShare, "the teacher leads with one call, the discriminator with more") {

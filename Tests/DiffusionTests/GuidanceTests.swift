@@ -46,6 +46,29 @@ private final class LabelBackbone: ClosedForm {
         #expect(backbone.calls.withLock { $0 } == 1)
     }
 
+    @Test("Guidance compares with the network's own sign for no label, and only at the guided times")
+    func ownSign() {
+        var denoiser = denoiser
+        denoiser.guidance.unconditional = { Condition(labels: $0.labels.map { _ in 10 }) }
+        denoiser.guidance.times = 300...700
+        let images = denoiser.guided(
+            Variable(Tensor([8, 8], Shape(2, 1, 1, 1))), sigma: [1, 3], condition: Condition(labels: [2, 2]), scale: 3,
+            weights)
+        // At the time 500, cond is 3 and uncond -1. At 750, cond is 2 - 1.5.
+        #expect(images.value.elements == [11, 0.5])
+        // The times are 999.5, 749.5, 499.5 and 249.5.
+        let sampler = PartlyGuidedSampler(
+            EvenDDIMSampler(steps: 4, guidance: 3), denoiser.preconditioning, times: 300...700)
+        #expect(sampler.networkCalls == 5)
+    }
+
+    @Test("A gradient loses only its part along the guidance")
+    func keptGuidance() {
+        let rest = perpendicularPart(
+            of: Tensor([3, 1, 3, 1, 3, 1], Shape(3, 2)), to: Tensor([2, 2, 0, 0], Shape(2, 2)))
+        #expect(rest.elements == [1, -1, 3, 1, 3, 1])
+    }
+
     @Test("A guided sampler makes twice as many calls, and says so")
     func sampler() {
         for (guidance, calls) in [(1 as Float, 7), (2, 14)] {

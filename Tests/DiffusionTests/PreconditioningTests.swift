@@ -25,7 +25,7 @@ private final class ScriptedBackbone: ClosedForm {
     private func process(_ prediction: Prediction, _ s: Double) -> (alpha: Double, sigma: Double) {
         switch prediction {
         case .edm, .denoiser: (1, s)
-        case .epsilon, .v, .x0: (1 / (1 + s * s).squareRoot(), s / (1 + s * s).squareRoot())
+        case .epsilon, .v, .x0, .score: (1 / (1 + s * s).squareRoot(), s / (1 + s * s).squareRoot())
         case .flow, .reverseFlow: (1 / (1 + s), s / (1 + s))
         }
     }
@@ -38,6 +38,7 @@ private final class ScriptedBackbone: ClosedForm {
             // The effective training target of Karras et al. 2022, equation 8, with d = ½.
             return (clean - 0.25 / (s * s + 0.25) * (clean + s * noise)) / (s * 0.5 / (s * s + 0.25).squareRoot())
         case .epsilon: return noise
+        case .score: return -noise / sigma
         case .v: return alpha * noise - sigma * clean
         case .flow: return noise - clean
         case .reverseFlow: return clean - noise
@@ -47,7 +48,7 @@ private final class ScriptedBackbone: ClosedForm {
 
     @Test(
         "The network reads the image and time of its process, and its exact answer gives the clean image",
-        arguments: Prediction.allCases, NoiseSchedule.allCases)
+        arguments: Prediction.allCases.filter { $0 != .score }, NoiseSchedule.allCases)
     func roundTrip(prediction: Prediction, schedule: NoiseSchedule) {
         let preconditioning = Preconditioning(prediction: prediction, schedule: schedule, sigmaData: 0.5)
         for index in [0, 1, 20, 399, 500, 980, 999] {
@@ -94,6 +95,18 @@ private final class ScriptedBackbone: ClosedForm {
                 target(prediction, clean: 0.3, noise: 1, s) - target(prediction, clean: 0.2, noise: 1 + 0.1 / s, s)
             #expect(abs(Double(preconditioning.lossWeight(sigma)) * 0.01 / (difference * difference) - 1) < 1e-5)
         }
+    }
+
+    @Test(
+        "The score of normal data gives Wiener's filter",
+        arguments: [(NoiseSchedule.karras, Prediction.edm), (.ddpm, .v), (.flow, .flow)])
+    func score(schedule: NoiseSchedule, like: Prediction) {
+        let (c, (alpha, sigma)) = (
+            Preconditioning(prediction: .score, schedule: schedule, sigmaData: 0.5), process(like, 2)
+        )
+        // Data of the variance 1 and x = 3. The filter keeps 1 / (1 + 2²).
+        let score = -3 * c.input(2) / Float(alpha * alpha + sigma * sigma)
+        #expect(abs(3 * c.skip(2) + c.output(2) * score - 0.6) < 1e-6)
     }
 
     @Test("At the start of sampling, the network sees unit noise", arguments: [Prediction.epsilon, .v, .flow])

@@ -140,6 +140,13 @@ struct RecipeChoiceTests {
         #expect(run.distil.featureShare > 0 && run.data.transform == .auto && run.data.whitening > 0)
     }
 
+    @Test("The folder of a published teacher is timed, and gives the network")
+    func folderOfTeacher() throws {
+        let folder = "\(#filePath.parentFolder)/../ModelsTests/Fixtures/unet2d/old"
+        let run = try chosen(for: Album(sizes: [[8, 8]], overrides: ["teacher.weights=\(folder)"]))
+        #expect(run.network.backbone == .unet2D && run.network.imageChannels == 3)
+    }
+
     private func chosen(for album: Album) throws -> RunConfiguration {
         try DurableFolder.create(files.folder)
         for number in 0..<10 {

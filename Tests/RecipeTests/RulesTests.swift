@@ -169,6 +169,26 @@ struct RulesTests {
         if trainsLast { #expect(abs(sigmas[0] / sigmas[calls - 1] - 4) < 0.3, "\(sigmas)") }
     }
 
+    @Test("A student's calls stay within its teacher's schedule", arguments: [1, 4, 8])
+    func withinSchedule(calls: Int) throws {
+        var run = draft(.onnx, .denoiser)
+        run.network.noiseSchedule = try #require(NoiseSchedule(rawValue: "karras sigmaMin=0.2 sigmaMax=0.999"))
+        var (chosen, found) = (Draft(run, calls: calls, givenKeys: []), fingerprint())
+        found.teacherIsGiven = true
+        Choices(for: chosen, found, run.kind).apply(to: &chosen)
+        let sigmas = chosen.run.distil.studentSigmas
+        #expect(Set(sigmas).count == calls && sigmas.allSatisfy { (0.2...0.999).contains(Float($0)) }, "\(sigmas)")
+    }
+
+    @Test("Only guidance beside real data changes the losses", arguments: [(1, false), (2, false), (2, true)])
+    func guidance(scale: Double, dataAreSamples: Bool) {
+        var run = draft(.onnx)
+        (run.distil.teacherGuidance, run.data.fromTeacher) = (scale, dataAreSamples)
+        let (choices, leavesData) = (Choices(for: run, fingerprint()), scale > 1 && !dataAreSamples)
+        #expect(choices[\.distil.keepsGuidance] == leavesData && choices[\.evaluate.teacherGuidance] == scale)
+        #expect(choices[\.distil.observableShare] == (leavesData ? 0 : 3))
+    }
+
     @Test("The user's trained calls decide the noise levels, and the user's levels the trained calls")
     func givenCalls() {
         func chosen(_ key: String, calls: Int = 4, _ change: (inout DistillationConfiguration) -> Void)

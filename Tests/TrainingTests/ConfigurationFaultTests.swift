@@ -161,13 +161,13 @@ struct ConfigurationFaultTests {
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
             (
                 "network: {prediction: noise}",
-                "\"noise\" is not a prediction (edm, epsilon, v, flow, reverseFlow, x0, denoiser); name what"
+                "\"noise\" is not a prediction (edm, epsilon, v, flow, reverseFlow, x0, denoiser, score); name what"
             ),
             (
                 "network: {noiseSchedule: sigmoid}",
                 "\"sigmoid\" is not a noise schedule (karras, stableDiffusion, ddpm, cosine, flow)"
             ),
-            ("network: {prediction: score}", "minus the score times"),
+            ("network: {prediction: score}", "score is for an ONNX file"),
             ("network: {noiseSchedule: linear}", "linear betas are \"ddpm"),
             ("network: {noiseSchedule: betas 0 0.1}", "a first beta of 0"),
             ("data: {header: 0}", "the first line has the number 1"),

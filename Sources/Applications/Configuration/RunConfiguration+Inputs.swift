@@ -11,6 +11,7 @@ extension RunConfiguration {
     private var inputs: [(key: String, path: String)] {
         var inputs = [
             ("data.labels", data.labels), ("teacher.weights", teacher.weights), ("distil.prompts", distil.prompts),
+            ("teacher.samples", teacher.samples),
         ]
         inputs += Self.copiedFiles.map { ($0.key, self[keyPath: $0.file]) }
         if case .file(let path) = data.source {

@@ -35,6 +35,10 @@ extension RunConfiguration {
                     ? "\($0.teacher.labelDropout.yaml) needs a network that reads labels; use 0, or network.conditional true"
                     : nil
             },
+            ConfigurationRelation("teacher.correctorNoise", ["teacher.sampler"]) {
+                $0.teacher.correctorNoise == 1 || $0.teacher.sampler == .predictorCorrector
+                    ? nil : "is for teacher.sampler predictorCorrector; set that too, or leave it out"
+            },
             ConfigurationRelation("distil.ratio", ["distil.matchingWeight"]) {
                 $0.distil.ratio == .automatic && $0.distil.matchingWeight == 0
                     ? "auto needs the matching loss, but distil.matchingWeight is 0; use a number" : nil
@@ -144,14 +148,17 @@ extension RunConfiguration {
             ? "ddim has \(NoiseSchedule.levels) noise levels, not \(steps); use at most that many steps" : nil
     }
 
-    private static let guidanceKeys = ["network.conditional", "network.textChannels", "teacher.labelDropout"]
+    private static let guidanceKeys = [
+        "network.conditional", "network.textChannels", "network.unconditional", "teacher.labelDropout",
+    ]
 
     /// Guidance needs a teacher that denoises with a label and without.
     private static func guidanceProblem(_ configuration: RunConfiguration, scale: Double) -> String? {
         // Published models of texts were trained for guidance.
         if scale == 1 || configuration.teacher.model != nil { return nil }
         if configuration.network.backbone == .onnx {
-            return "\(scale.yaml) needs to know what stands for no condition, which an ONNX file does not say; use 1"
+            return configuration.network.unconditional.isEmpty
+                ? "\(scale.yaml) needs to know what stands for no condition; say it in network.unconditional" : nil
         }
         if !configuration.network.isConditional {
             return "\(scale.yaml) needs a teacher that reads labels; use 1, or network.conditional true"

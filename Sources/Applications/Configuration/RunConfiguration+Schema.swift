@@ -41,6 +41,18 @@ extension RunConfiguration: ConfigurationFile {
             "conditioning arrays or columns, one row per example: names in the same file, or paths of npy files",
             files: []),
         ConfigurationKey(
+            "data.mask", \.data.mask, .any,
+            "the condition that is 1 for the entries of an example that are generated, and 0 for padding, gaps and known entries; empty = all are generated",
+            files: [], before: ""),
+        ConfigurationKey(
+            "data.known", \.data.known, .any,
+            "the condition with the values that samples have where data.mask is 0; empty = they are 0 there", files: [],
+            before: ""),
+        ConfigurationKey(
+            "data.fromTeacher", \.data.fromTeacher, .any,
+            "true = the examples are samples of the teacher, as dmd2 data draw writes them, and no real data",
+            before: false),
+        ConfigurationKey(
             "data.separator", \.data.table.separator, .any,
             "column separator of a text table such as a CSV file; none = it has one column; auto = guessed",
             before: .auto),
@@ -154,6 +166,15 @@ extension RunConfiguration: ConfigurationFile {
             "network.frozen", \.network.frozen, .any, "parameters or modules of an ONNX teacher that are not trained",
             before: []),
         ConfigurationKey(
+            "network.unconditional", \.network.unconditional, .any,
+            "for the guidance of an ONNX teacher: what stands for no condition, for each of its conditions. A number fills the input, "
+                + "same leaves it as it is, and stored takes the file's initializer unconditional.INPUT",
+            binding: .stage(.imitate), before: []),
+        ConfigurationKey(
+            "network.guidedTimes", \.network.guidedTimes, .range,
+            "the range [least, most] of the network's time input in which guidance holds; empty = at all times",
+            binding: .stage(.imitate), before: []),
+        ConfigurationKey(
             "network.attentionResolutions", \.network.attentionResolutions, .positiveElements,
             "resolutions with self-attention", binding: .stage(.teacher)),
         ConfigurationKey(
@@ -167,7 +188,7 @@ extension RunConfiguration: ConfigurationFile {
             "network.prediction", \.network.prediction, .any,
             "what the network predicts: the clean example (x0), the same with EDM's preconditioning (edm) or "
                 + "from the unscaled noisy example and sigma (denoiser), the noise (epsilon), the target of "
-                + "v-prediction (v), or the velocity towards the noise (flow) or the data (reverseFlow)"
+                + "v-prediction (v), the score (score), or the velocity towards the noise (flow) or the data (reverseFlow)"
         ),
         ConfigurationKey(
             "network.directStudent", \.network.directStudent, .any,
@@ -275,9 +296,18 @@ extension RunConfiguration: ConfigurationFile {
             "how the teacher generates samples. Two samplers make two network calls per step: heun (Heun's "
                 + "method, as in EDM) and trigFlow (the same in the angle atan(sigma / sigmaData), which needs fewer "
                 + "steps for nearly normal data). Three make one: ddim (suits flow models), multistep "
-                + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). The last two choose their noise "
+                + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). Two add noise on the way: ancestral (as in DDPM) "
+                + "and predictorCorrector (with a Langevin step at each level, so two calls). The last four choose their noise "
                 + "levels from teacher.logSigmaMean", binding: .stage(.imitate),
             before: .heun),
+        ConfigurationKey(
+            "teacher.correctorNoise", \.teacher.correctorNoise, .within(0...2),
+            "factor of the noise that the corrector of predictorCorrector adds; below 1, samples are cleaner and less varied",
+            binding: .stage(.imitate), before: 1),
+        ConfigurationKey(
+            "teacher.samples", \.teacher.samples, .any,
+            "a file of samples that you drew with an ONNX teacher, with the arrays and some of the conditions of the data; the verdict "
+                + "on the teacher is then about them", mayChangeOnResume: true, files: [], before: ""),
         ConfigurationKey(
             "teacher.checkpointEverySteps", \.teacher.checkpointEverySteps, .atLeast(1),
             "checkpoint interval, in steps",
@@ -381,6 +411,10 @@ extension RunConfiguration: ConfigurationFile {
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
             "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance",
             binding: .stage(.imitate)),
+        ConfigurationKey(
+            "distil.keepsGuidance", \.distil.keepsGuidance, .any,
+            "true = the losses on real data cannot move a sample along the direction of the teacher's guidance",
+            before: false),
         ConfigurationKey(
             "distil.minIndex", \.distil.minIndex, .within(0...999),
             "lowest noise level of the distribution-matching loss, as an index of the schedule; 0 = least noise"),

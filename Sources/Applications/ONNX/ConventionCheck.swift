@@ -17,6 +17,15 @@ import Foundation
 struct ConventionCheck {
     let teacher: FrozenTeacher
     let data: LabelledImages
+    /// True if the data are the teacher's samples.
+    let areOwn: Bool
+    /// Large and costly networks are tried on fewer examples, and with other conventions only if something is wrong.
+    private let isLarge: Bool
+
+    init(teacher: FrozenTeacher, data: LabelledImages, areOwn: Bool) {
+        (self.teacher, self.data, self.areOwn) = (teacher, data, areOwn)
+        isLarge = teacher.weights.layout.parameterCount > 10_000_000 || teacher.denoiser.operationsPerCall > 5e8
+    }
 
     /// A wrong kind of output scores at least 1.6 times worse than the right one. Schedules can be as little as 2% apart.
     private static let clearFactor = 1.3, doubtfulFactor = 1.05
@@ -24,8 +33,6 @@ struct ConventionCheck {
     private static let widestSpread = 1.65, closeSpread = 1.3
 
     private var stated: Preconditioning { teacher.denoiser.preconditioning }
-    /// Large networks are tried on fewer examples, and with other conventions only if something is wrong.
-    private var isLarge: Bool { teacher.weights.layout.parameterCount > 10_000_000 }
     private var count: Int { min(data.count, max(isLarge ? 8 : 16, 4096 / data.elementCount)) }
 
     var finding: Finding {
@@ -35,19 +42,19 @@ struct ConventionCheck {
                 "the teacher's output for one example depends on the others of its batch",
                 "export it after model.eval(), with the batch first in every input")
         }
+        if areOwn { return findingOnOwnSamples }
         let some = data.examples((0..<data.count).spread(atMost: 2 * count))
-        let (own, real) = (
-            score(stated, data), PixelSpread(some.batch.condition.hasDetails ? some.pixels : data.pixels)
-        )
+        let compared = some.batch.condition.hasDetails ? some : data
+        let (own, real) = (score(stated, data), spread(of: compared))
         let drawn = samples(stated, some.batch.condition)
         let (areAlike, areClose) = (
             drawn.isLike(real, within: Self.widestSpread), drawn.isLike(real, within: Self.closeSpread)
         )
         let other = isLarge && areAlike && own < 0.5 ? (convention: stated, score: own) : best(on: data)
-        let spread = other.convention.schedule == stated.schedule ? Self.widestSpread : Self.closeSpread
+        let tolerance = other.convention.schedule == stated.schedule ? Self.widestSpread : Self.closeSpread
         let otherFits =
             other.score < 1.1 && own > Self.doubtfulFactor * other.score
-            && samples(other.convention, some.batch.condition).isLike(real, within: spread)
+            && samples(other.convention, some.batch.condition).isLike(real, within: tolerance)
         let moments = "its samples have \(drawn.text), the data \(real.text)"
         if !areAlike, let scaling = scaling(from: real, to: drawn, scoringBelow: otherFits ? min(1, other.score) : 1) {
             return failed(
@@ -65,6 +72,16 @@ struct ConventionCheck {
         return otherFits || !areClose
             ? Finding(.warning, "teacher", fact, advice: otherFits ? "check them, since \(proposal)" : general)
             : Finding(.ok, "teacher", fact)
+    }
+
+    /// They have its scale whatever was stated, and guidance distorts them. So only a gross fault shows.
+    private var findingOnOwnSamples: Finding {
+        let own = score(stated, data)
+        let fact =
+            "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network; its samples have \(spread(of: data).text)"
+        return own < Self.clearFactor
+            ? Finding(.ok, "teacher", fact)
+            : Finding(.failed, "teacher", fact, advice: "check both keys, and the strength of any guidance")
     }
 
     /// The formula that gives the data the moments of the samples, if the stated convention is the best one then.
@@ -99,16 +116,24 @@ struct ConventionCheck {
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(
             denoiser.shape(condition.count), step: 0, firstSample: 0)
         let sampler = DDIMSampler(sigmas: sigmas + [0], extrapolates: true)
-        return PixelSpread(sampler.sample(denoiser, teacher.weights, noise: noise, condition: condition).elements)
+        return PixelSpread(
+            sampler.sample(denoiser, teacher.weights, noise: noise, condition: condition).elements, condition,
+            drawnBy: denoiser)
+    }
+
+    private func spread(of data: LabelledImages) -> PixelSpread {
+        PixelSpread(data.pixels, data.batch.condition, drawnBy: teacher.denoiser)
     }
 
     private func denoiser(_ convention: Preconditioning) -> Denoiser {
-        Denoiser(teacher.denoiser.backbone, convention, imageShape: teacher.denoiser.imageShape)
+        var denoiser = Denoiser(teacher.denoiser.backbone, convention, imageShape: teacher.denoiser.imageShape)
+        denoiser.mask = teacher.denoiser.mask
+        return denoiser
     }
 
     private func score(_ convention: Preconditioning, _ data: LabelledImages) -> Double {
         let denoiser = denoiser(convention)
-        let deviation = Float(PixelSpread(data.pixels).variance.squareRoot())
+        let deviation = Float(spread(of: data).variance.squareRoot())
         let sigmas = [0.15, 0.4, 1, 2.5].map { $0 * deviation }.map {
             abs(denoiser.known($0) / $0 - 1) < 0.3 ? denoiser.known($0) : $0
         }
@@ -121,7 +146,7 @@ struct ConventionCheck {
     /// The best of the usual conventions, and of all predictions on the stated schedule.
     private func best(on data: LabelledImages) -> (convention: Preconditioning, score: Double) {
         let usual: [([Prediction], [String])] = [
-            ([.epsilon, .v, .x0, .flow, .reverseFlow], [stated.schedule.rawValue]),
+            ([.epsilon, .v, .x0, .flow, .reverseFlow, .score], [stated.schedule.rawValue]),
             (
                 [.epsilon, .v, .x0],
                 ["ddpm", "cosine", "stableDiffusion", "cosine steps=100", "ddpm time=fraction", "cosine time=fraction"]
@@ -179,7 +204,7 @@ extension RunConfiguration {
             let readable = kind is any ArrayKind ? [] : some.filter { (try? examples.examples([$0])) != nil }
             return ConventionCheck(
                 teacher: FrozenTeacher(denoiser: denoiser, weights: weights),
-                data: try examples.examples(readable.isEmpty ? some : readable)
+                data: try examples.examples(readable.isEmpty ? some : readable), areOwn: data.fromTeacher
             ).finding
         } catch {
             return Finding(.skipped, "teacher", "the teacher could not be tried: \(error)")

@@ -33,7 +33,8 @@ package struct ONNXStudent {
 
     package func writeModel(to path: String) throws -> FileFingerprint {
         let file = network.studentFile(
-            weights, sampler.form, baseline: configuration.network.baselineMap, about: configuration.origin(of: export))
+            weights, sampler.form, baseline: configuration.network.baselineMap,
+            further: configuration.network.maskInputs, about: configuration.origin(of: export))
         try AtomicFile.write(file, to: path)
         return FileFingerprint(byteCount: file.count, sha256: file.withUnsafeBytes(SHA256Hasher.hash))
     }
@@ -50,16 +51,18 @@ package struct ONNXStudent {
             RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
                 .normal(denoiser.shape(count), step: 0, firstSample: 0)
         }
+        let (condition, further) = (Condition(labels: labels, numbers: numbers), configuration.network.maskInputs)
         let drawn = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
-            .sample(weights, condition: Condition(labels: labels, numbers: numbers)) { noises[$0] }
+            .sample(weights, condition: condition) { noises[$0] }
         let last = calls[calls.count - 1]
-        let examples = Tensor(drawn.elements.map { min(max($0, last.least), last.most) }, drawn.shape)
+        let clipped = Tensor(drawn.elements.map { min(max($0, last.least), last.most) }, drawn.shape)
+        let (examples, ports) = (denoiser.completed(Variable(clipped), condition).value, network.conditions + further)
         func shaped(_ x: Tensor) -> Tensor { channelsFirst(x).reshaped(Shape([count] + network.noisy.sizes)) }
-        let conditions = zip(network.conditions, network.conditions.map(\.width).consecutiveRanges).map {
-            port, places in
+        let conditions = zip(ports, ports.map(\.width).consecutiveRanges).map { port, places in
             Tensor(numbers.flatMap { $0[places] }, Shape([count] + port.sizes))
         }
-        let inputs = zip(network.studentInputs(callCount: calls.count), noises.map(shaped) + conditions)
+        let inputs = zip(
+            network.studentInputs(callCount: calls.count, further: further), noises.map(shaped) + conditions)
         _ = try SafetensorsFile.replace(
             path, by: inputs.map { ($0.name, $1) } + [("examples", shaped(examples))])
     }

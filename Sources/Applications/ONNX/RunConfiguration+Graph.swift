@@ -21,7 +21,8 @@ extension RunConfiguration {
         network.graph = graph
         if kind is any ArrayKind {
             if data.transform == .auto { data.transform = .unchanged }
-            if data.conditions.isEmpty { data.conditions = graph.conditions.map(\.name) }
+            let inputs = graph.conditions.map(\.name)
+            if data.conditions.isEmpty { data.conditions = inputs + data.maskNames.filter { !inputs.contains($0) } }
         }
         return graph
     }

@@ -25,6 +25,15 @@ extension RunConfiguration {
             }
         }
         let denoiser = Denoiser(network)
+        if !network.unconditional.isEmpty {
+            let none = denoiser.guidance.unconditional(Condition(labels: [0], numbers: try conditions(0..<1)))
+            if let fault = check.fault(conditions: arrays == nil ? [none.knownLabels.map { Float($0) }] : none.numbers)
+            {
+                return Finding(
+                    .failed, "teacher", fault,
+                    advice: "give network.unconditional what stood for no condition in its training")
+            }
+        }
         let times = denoiser.schedule.sigmas(Array(0..<NoiseSchedule.levels)).map {
             graph.input(forTime: denoiser.preconditioning.conditioning(denoiser.known($0)))
         }

@@ -5,11 +5,13 @@ import Synchronization
 /// Examples as arrays of numbers or as columns of a table, and what is known about each of them.
 package struct ArrayData: Sendable {
     /// What the networks learn. An example has the numbers of all these arrays, side by side.
-    package let values: [any NumberArray]
+    package private(set) var values: [any NumberArray]
     /// The conditions of each example, such as the energy of a particle. The networks read them.
     package let conditions: [any NumberArray]
     /// The same arrays by the names that samples get.
-    package let valueFields: [Field], conditionFields: [Field]
+    package private(set) var valueFields: [Field], conditionFields: [Field]
+    /// Nil if all entries of all examples count.
+    package private(set) var entryMask: EntryMask?
     /// How the files hold a table; nil if an example is a single array.
     package private(set) var form: TableForm?
     /// See ``ArrayFile/textSettings(of:hints:)``.
@@ -227,6 +229,15 @@ package struct ArrayData: Sendable {
     }
 
     package var count: Int { values[0].count }
+
+    /// Takes the conditions with these names as an ``EntryMask``. The files may then have anything in the entries that are not drawn.
+    ///
+    /// Throws: if there are no such conditions, or if their axes do not fit.
+    package mutating func useMask(_ flags: String, known: String) throws(DatasetError) {
+        entryMask = try EntryMask(flags, known: known, among: conditionFields, exampleSizes: sizes)
+        values = values.map { ($0 as? MaskedArray)?.array ?? $0 }
+        valueFields = valueFields.map { Field(name: $0.name, sizes: $0.sizes, kind: $0.kind, words: $0.words) }
+    }
 }
 
 // MARK: - Reading
@@ -259,7 +270,15 @@ extension ArrayData {
             let (values, conditions) = (
                 try Run(readsValues ? values : [], first...last), try Run(conditions, first...last)
             )
-            for index in run { try visit(index, (try values.row(index), try conditions.row(index))) }
+            for index in run {
+                guard let entryMask else {
+                    try visit(index, (try values.row(index), try conditions.row(index)))
+                    continue
+                }
+                let known = try conditions.row(index)
+                try visit(
+                    index, (entryMask.completed(try values.row(index) { entryMask.isDrawn($0, known) }, known), known))
+            }
             rest = rest[run.endIndex...]
             FileProgress.note()
         }
@@ -282,29 +301,38 @@ extension ArrayData {
             (first, width) = (range.lowerBound, parts.reduce(0) { $0 + $1.width })
         }
 
-        func row(_ example: Int) throws(DatasetError) -> [Double] {
+        /// Under a mask, it checks only the numbers whose place `isDrawn`.
+        func row(_ example: Int, isDrawn: ((Int) -> Bool)? = nil) throws(DatasetError) -> [Double] {
             var row: [Double] = []
             row.reserveCapacity(width)
             for part in parts.indices {
                 let width = parts[part].width
                 let numbers = parts[part].numbers[(example - first) * width..<(example - first + 1) * width]
-                if let place = numbers.firstIndex(where: { !(abs($0) <= ArrayData.largest) }) {
-                    throw fault(numbers[place], part, example, place - numbers.startIndex)
+                for place in numbers.indices
+                where !(abs(numbers[place]) <= ArrayData.largest) {
+                    let own = place - numbers.startIndex
+                    guard isDrawn?(row.count + own) ?? true else { continue }
+                    throw fault(numbers[place], part, example, own, isUnderMask: isDrawn != nil)
                 }
                 row += numbers
             }
             return row
         }
 
-        private func fault(_ number: Double, _ part: Int, _ example: Int, _ place: Int) -> DatasetError {
+        private func fault(_ number: Double, _ part: Int, _ example: Int, _ place: Int, isUnderMask: Bool)
+            -> DatasetError
+        {
             let array = parts[part].array
             let position = array.width > 1 ? ", first at \(array.position(place))" : ""
             let kind = number.isFinite ? "values beyond 1e300" : "missing or infinite values"
             return .badArray(
                 name: array.place(of: example),
                 problem: array.mask != nil && number.isNaN
-                    ? "it lacks other places than other examples do\(position); put numbers in the gaps, or mask the same places in all"
-                    : "it has \(kind)\(position); put numbers in their place, or leave such examples out")
+                    ? "it lacks other places than other examples do\(position); put numbers in the gaps, or mask the same places in all, or name a mask in data.mask"
+                    : "it has \(kind)\(position); "
+                        + (isUnderMask
+                            ? "data.mask must be 0 there, and 1 only for the entries that are generated"
+                            : "put numbers in their place, or leave such examples out"))
         }
     }
 
@@ -312,6 +340,33 @@ extension ArrayData {
     package func place(of example: Int, number: Int, isCondition: Bool) -> String {
         let (arrays, fields) = isCondition ? (conditions, conditionFields) : (values, valueFields)
         return arrays[fields.ranges.firstIndex { $0.contains(number) } ?? 0].place(of: example)
+    }
+}
+
+extension EntryMask {
+    /// That of `data.mask` and `data.known`, which may be empty.
+    package init(_ flags: String, known: String, among conditions: [Field], exampleSizes sizes: [Int])
+        throws(DatasetError)
+    {
+        func source(_ name: String, key: String) throws(DatasetError) -> Source {
+            guard let place = conditions.firstIndex(where: { $0.name == ArrayFile.fieldName(name) && $0.words == nil })
+            else {
+                throw .unusable(
+                    source: key, problem: "\(name.onOneLine) is no condition with numbers; name one of data.conditions")
+            }
+            let own = conditions[place].sizes
+            guard let source = Source(first: conditions.ranges[place].lowerBound, sizes: own, inExampleOf: sizes) else {
+                throw .unusable(
+                    source: key,
+                    problem:
+                        "\(name.onOneLine) has the sizes \(own), but an example \(sizes); give it the same axes, or the first of them"
+                )
+            }
+            return source
+        }
+        self.init(
+            flags: try source(flags, key: "data.mask"),
+            known: known.isEmpty ? nil : try source(known, key: "data.known"))
     }
 }
 

@@ -3,7 +3,7 @@ import DMDFiles
 /// Maps or volumes in which the same places are missing in all examples, such as the land in maps of the sea. It reads them as one
 /// constant number, which leaves the networks nothing to learn there.
 struct MaskedArray: NumberArray {
-    private let array: any NumberArray
+    let array: any NumberArray
     private let missing: [Range<Int>]
     /// The median of the first example.
     private let filler: Double

@@ -98,7 +98,9 @@ package struct CriticNetwork: Sendable {
     package func denoiser(ofCall call: Int) -> Denoiser {
         guard let callVectors else { return denoiser }
         let network = CallAwareNetwork(network: denoiser.backbone, vectors: callVectors, call: call)
-        return Denoiser(network, denoiser.preconditioning, imageShape: denoiser.imageShape)
+        var own = Denoiser(network, denoiser.preconditioning, imageShape: denoiser.imageShape)
+        own.mask = denoiser.mask
+        return own
     }
 
     /// A logit for each image and head. It is above 0 if the head takes the image for real. Real images are judged like

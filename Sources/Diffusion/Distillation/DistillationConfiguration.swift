@@ -113,6 +113,9 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// Classifier-free guidance scale of the teacher in the distribution-matching loss: uncond + scale (cond - uncond).
     package var teacherGuidance = 1.0
 
+    /// Real data are not guided. If this is true, the losses on them cannot move an image along the direction of its guidance.
+    package var keepsGuidance = false
+
     /// Lowest index of the distribution-matching loss, inclusive (the paper: 20).
     package var minIndex = 20
 

@@ -68,6 +68,7 @@ package struct DistillationStep: Sendable {
     private var observables: RealObservables?
     /// False if no energy distance is computed between them.
     private var covers = false
+    private var keepsGuidance = false
 
     /// The denoiser of student and critic, and the one of the teacher.
     package var denoiser: Denoiser { critic.denoiser }
@@ -104,6 +105,7 @@ package struct DistillationStep: Sendable {
             studentGANWeight: Float(configuration.ganWeight.number ?? 1),
             criticGANWeight: Float(configuration.criticGanWeight))
         (self.observables, covers) = (observables, configuration.coverageShare > 0)
+        keepsGuidance = configuration.keepsGuidance
     }
 
     /// Adds the gradient of v L_DM + w L_GAN by the student's weights to `gradient`, and those of the losses on observables.
@@ -132,9 +134,12 @@ package struct DistillationStep: Sendable {
         }
         let observed = observe(images.value, draws, networks)
         var slopes = observed.slopes
-        (slopes[.matching], slopes[.gan]) = (matching?.slope, adversarial?.gradient)
+        slopes[.gan] = adversarial?.gradient
         slopes[.features] = featureSlope(images.value).map(withoutOutliers)
 
+        slopes = slopes.mapValues { denoiser.cleared($0, draws.condition) }
+        if let guidance = matching?.guidance { slopes = slopes.mapValues { perpendicularPart(of: $0, to: guidance) } }
+        slopes[.matching] = matching?.slope
         let norms = slopes.mapValues(gradientNorm)
         let weighted = StudentLoss.allCases.compactMap { loss in
             slopes[loss].map { slope in
@@ -154,10 +159,11 @@ package struct DistillationStep: Sendable {
                 ganGradient: norms[.gan].map { $0 * (shares.weight(of: .gan, among: norms) ?? 1) }))
     }
 
-    /// Distribution matching: teacher and critic denoise the same noised images.
+    /// Distribution matching: teacher and critic denoise the same noised images. `guidance` is how that moves the teacher's result, if the
+    /// other losses must keep it.
     private func match(
         _ all: Tensor, _ draw: NoiseDraw, _ draws: DistillationDraws, _ networks: Networks
-    ) -> (slope: Tensor, result: StudentResult.Matching, observation: StudentObservation.Matching) {
+    ) -> (slope: Tensor, guidance: Tensor?, result: StudentResult.Matching, observation: StudentObservation.Matching) {
         let (images, condition) = (all.samples(draw.samples), draws.condition[draw.samples])
         let sigma = draw.sigmas(schedule)
         let noisy = noised(Variable(images), sigma: sigma, noise: draw.noise)
@@ -170,12 +176,15 @@ package struct DistillationStep: Sendable {
             noisy, sigma: sigma, condition: condition, .frozen(networks.critic)
         ).value
         let (loss, direction) = distributionMatchingLoss(
-            images: images, teacher: teacherDenoised, critic: criticDenoised, weight: matchingWeight)
+            images: images, teacher: teacherDenoised, critic: criticDenoised, weight: matchingWeight,
+            drawnCounts: denoiser.drawnEntries(condition)?.map(\.count))
         let weights = criticLossWeights(sigma: sigma, denoiser.preconditioning)
         let slope = Tensor(repeating: 0, all.shape)
         slope.pointer.update(from: loss.gradient.pointer, count: images.count)
         return (
             slope,
+            keepsGuidance
+                ? add(Variable(teacherDenoised), scale(conditional, bySample: sigma.map { _ in -1 })).value : nil,
             .init(
                 loss: loss.loss, teacherDenoised: teacherDenoised, criticDenoised: criticDenoised, direction: direction),
             .init(

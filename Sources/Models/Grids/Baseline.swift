@@ -93,7 +93,7 @@ extension NetworkConfiguration {
         }
         guard canHaveBaseline else {
             return NetworkFault(
-                "network.baseline", "is for an ONNX teacher with a map among its conditions; leave it out")
+                "network.baseline", "is for an ONNX teacher with a map among its conditions, and no mask; leave it out")
         }
         let (count, maps) = (exampleShape.channelCount, mapChannels.indices)
         return baseline.channels.count == count && baseline.channels.allSatisfy { maps.contains($0.map) }
@@ -103,7 +103,9 @@ extension NetworkConfiguration {
             )
     }
 
-    package var canHaveBaseline: Bool { isForeign && hasMapConditions && exampleShape.gridSizes.count <= 3 }
+    package var canHaveBaseline: Bool {
+        isForeign && mask == nil && hasMapConditions && exampleShape.gridSizes.count <= 3
+    }
 
     fileprivate func sparseMap(of channels: [Baseline.Channel]) -> SparseMap {
         let (shape, maps) = (exampleShape, mapChannels)

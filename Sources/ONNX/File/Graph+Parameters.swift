@@ -3,7 +3,7 @@ import DMDFiles
 extension Graph {
     /// Throws if the exporter has changed, merged or renamed parameters, so that a student's would not fit the user's class.
     func checkExport() throws {
-        let names = Set(initializers.map(\.name))
+        let names = Set(initializers.map(\.name)).subtracting(inputs.map(\.unconditionalName))
         let floats = initializers.filter { !$0.type.isWhole }.map(\.name)
         let lost = listedParameters.filter { !names.contains($0) }
         if !lost.isEmpty, !kinds.isEmpty || !listedParameters.contains(where: names.contains),

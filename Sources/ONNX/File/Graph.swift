@@ -11,6 +11,8 @@ package struct GraphPort: Sendable, Equatable {
     /// The sizes and the numbers of one example.
     package var sizes: [Int] { declaredSizes.dropFirst().compactMap(\.self) }
     package var width: Int { sizes.reduce(1, *) }
+    /// The name of the initializer, which no node reads, in which a file can say what stands for no such condition.
+    package var unconditionalName: String { "unconditional." + name }
 
     /// `sizes` follow the batch.
     package init(_ name: String, sizes: [Int], _ type: NumberType) {
@@ -125,7 +127,9 @@ package struct Graph: Sendable {
         for value in try graph.messages(11) + graph.messages(13) where stored[value.text(1)] != nil {
             if let kind = try value.entries(4)[Self.kindKey] { kinds[value.text(1)] = kind }
         }
-        initializers = try nodes.flatMap(\.inputs).compactMap { stored.removeValue(forKey: $0) }.map {
+        initializers = try (nodes.flatMap(\.inputs) + inputs.map(\.unconditionalName)).compactMap {
+            stored.removeValue(forKey: $0)
+        }.map {
             try StoredArray($0, external: external)
         }
         let signature = try graph.entries(16)[Self.signatureKey] ?? ""

@@ -101,6 +101,7 @@ package struct ToolDescription: Sendable {
     package static let serve = Self("serve", "Serve a web page that generates images from prompts.")
     package static let bench = Self("bench", "Run benchmarks.")
     package static let dataCheck = Self("check", "Report what a file or folder contains, and which images are damaged.")
+    package static let dataDraw = Self("draw", "Let an ONNX teacher generate samples, to distil it without data.")
     package static let export = Self("export", "Export a network for PyTorch, ONNX, C or diffusers.")
 
     /// The command's configuration. `dmd2-worker` adds the discussion and the subcommands.

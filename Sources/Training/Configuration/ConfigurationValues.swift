@@ -30,10 +30,8 @@ extension Prediction: ConfigurationValue {
     }
 
     package static func cure(for node: Node) -> String? {
-        node.string == "score"
-            ? "wrap the network so that it returns minus the score times the standard deviation of the noise, which is epsilon"
-            : "name what the network has learnt to return: the noise is epsilon, the clean example x0, and the velocity of "
-                + "flow matching is flow towards the noise or reverseFlow towards the data"
+        "name what the network has learnt to return: the noise is epsilon, the clean example x0, and the velocity of "
+            + "flow matching is flow towards the noise or reverseFlow towards the data"
     }
 }
 

@@ -8,7 +8,16 @@ extension RunConfiguration {
     /// What makes a poor student, though a run can use it.
     package var doubts: [(fact: String, advice: String)] {
         (teacher.model?.doubts ?? [])
-            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt].compactMap { $0 }
+            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt, startDoubt].compactMap { $0 }
+    }
+
+    private var startDoubt: (fact: String, advice: String)? {
+        let highest = network.noiseSchedule.range.upperBound
+        guard teacher.isONNX, let first = distil.studentSigmas.first, first > 1.001 * highest else { return nil }
+        return (
+            "the student starts with more noise than its teacher's schedule has",
+            "keep distil.studentSigmas at or below \(NumberText.figure(highest))"
+        )
     }
 
     private var laterCallDoubt: (fact: String, advice: String)? {

@@ -115,6 +115,10 @@ package struct DataConfiguration: Sendable, Equatable {
 
     /// The arrays with what is known about each example: names in the file, or paths of npy files.
     package var conditions: [String] = []
+    /// The conditions that make an ``EntryMask``: its flags, and its known values. Each may be empty.
+    package var mask = "", known = ""
+    /// True if the examples are the teacher's own samples.
+    package var fromTeacher = false
 
     /// What is stated about a table of text. Readers take ``RunConfiguration/tableHints``.
     package var table = TableHints()
@@ -131,4 +135,7 @@ package struct DataConfiguration: Sendable, Equatable {
     /// The detector whose cells the values are: `photons`, `electrons` or `par04`, which are built in, or the path of its
     /// description. Empty: none.
     package var calorimeter = ""
+
+    /// The conditions that only a mask may need.
+    package var maskNames: [String] { [mask, known].filter { !$0.isEmpty } }
 }

@@ -1,5 +1,6 @@
 package import DMDDiffusion
 package import DMDKernels
+import DMDModels
 package import DMDPublished
 package import DMDTensors
 import Foundation
@@ -69,18 +70,29 @@ package struct TeacherConfiguration: Sendable, Equatable {
 
     /// The path along which the teacher samples, for pairs and for the evaluation.
     package enum Sampler: String, Sendable, CaseIterable {
-        case heun, trigFlow, ddim, multistep, dpmSolver
+        case heun, trigFlow, ddim, multistep, dpmSolver, ancestral, predictorCorrector
+
+        /// Itself, or a substitute if it adds noise on the way. A student cannot imitate that, and would learn the blurred mean.
+        var deterministic: Self { self == .ancestral || self == .predictorCorrector ? .dpmSolver : self }
     }
 
     package var sampler = Sampler.heun
+    /// Multiplies the noise that the corrector of `predictorCorrector` adds.
+    package var correctorNoise = 1.0
+    /// A file with samples that the teacher's owner has drawn, for the evaluation. Empty: the run draws them.
+    package var samples = ""
 
-    func makeSampler(steps: Int, guidance: Double) -> any TeacherSampler {
+    fileprivate func makeSampler(_ sampler: Sampler, steps: Int, guidance: Double) -> any TeacherSampler {
         switch sampler {
         case .heun: HeunSampler(steps: steps, guidance: Float(guidance))
         case .trigFlow: TrigFlowSampler(steps: steps, guidance: Float(guidance))
         case .ddim: EvenDDIMSampler(steps: steps, guidance: Float(guidance))
         case .dpmSolver:
             DPMSolverSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
+        case .ancestral, .predictorCorrector:
+            AncestralSampler(
+                steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation),
+                correctorNoise: sampler == .ancestral ? nil : Float(correctorNoise))
         case .multistep:
             MultistepSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
         }
@@ -207,18 +219,27 @@ extension RunConfiguration {
 }
 
 extension RunConfiguration {
+    package func sampler(_ kind: TeacherConfiguration.Sampler, steps: Int, guidance: Double) -> any TeacherSampler {
+        let sampler = teacher.makeSampler(kind, steps: steps, guidance: guidance)
+        return network.guidedTimeRange.map { PartlyGuidedSampler(sampler, network.preconditioning, times: $0) }
+            ?? sampler
+    }
+
+    /// True if `ddim` suits the teacher best: multistep methods extrapolate the jump at either end of the guided times.
+    package var needsSingleSteps: Bool { !network.guidedTimes.isEmpty && !network.prediction.magnifiesErrors }
+
     /// The sampler with which the teacher draws in the evaluation.
     package var teacherSampler: any TeacherSampler {
-        teacher.makeSampler(steps: evaluate.teacherHeunSteps, guidance: evaluate.teacherGuidance)
+        sampler(teacher.sampler, steps: evaluate.teacherHeunSteps, guidance: evaluate.teacherGuidance)
     }
 
     /// The sampler whose images the student imitates.
     package var imitationSampler: any TeacherSampler {
-        teacher.makeSampler(steps: imitate.teacherSteps, guidance: distil.teacherGuidance)
+        sampler(teacher.sampler.deterministic, steps: imitate.teacherSteps, guidance: distil.teacherGuidance)
     }
 
     /// The sampler that makes the images of the teacher's pairs.
     package var pairSampler: any TeacherSampler {
-        teacher.makeSampler(steps: distil.pairHeunSteps, guidance: distil.teacherGuidance)
+        sampler(teacher.sampler.deterministic, steps: distil.pairHeunSteps, guidance: distil.teacherGuidance)
     }
 }

@@ -20,7 +20,7 @@ package struct TeacherPairs {
     private let condition: ConditionOfPairs
     private let seed: UInt64
     /// Brings drawn images within the student's reach.
-    fileprivate var target: (Tensor) -> Tensor = { $0 }
+    fileprivate var target: (Tensor, Condition) -> Tensor = { samples, _ in samples }
 
     /// Returns the teacher's condition for some pairs.
     package typealias ConditionOfPairs = (_ pairs: [Int]) throws -> Condition
@@ -75,7 +75,8 @@ package struct TeacherPairs {
                 _ = noise.update(fromContentsOf: Self.noise(pair..<pair + 1, shape: shape, seed: seed).elements)
             }
         }
-        return NoiseImagePairs(call: call, noise: inputs, images: target(drawn), condition: try condition(pairs))
+        let known = try condition(pairs)
+        return NoiseImagePairs(call: call, noise: inputs, images: target(drawn, known), condition: known)
     }
 }
 

@@ -9,6 +9,8 @@ package final class Drawing {
     let role: String
     let networkCalls: Int
     let condition: Condition
+    /// They take the place of the generator's.
+    var given: Tensor?
     /// The time of this rank's fastest batch, for one example.
     private(set) var secondsPerExample = Double.infinity
 
@@ -31,6 +33,7 @@ package final class Drawing {
     ///
     /// Throws: if one is not finite.
     func images(_ range: Range<Int>) throws(NotFinite) -> Tensor {
+        if let given { return given.samples(range) }
         let first = range.lowerBound
         if let images = kept[first] { return images.samples(0..<range.count) }
         let (whole, start) = (first..<min(condition.count, first + batch), monotonicSeconds())

@@ -22,7 +22,8 @@ package struct GeneratorPair {
 
     /// Those of any sampler, clipped as the student's are.
     func images(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
-        teacher.clipped(sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition))
+        teacher.clipped(
+            sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition), condition)
     }
 
     /// The student's images. The first call starts from the same noise. Each further call adds noise with the next
@@ -141,9 +142,11 @@ package final class EvaluationStage {
         let noun = samples.kind.noun
         if let verdict {
             let run = Judgement.Circumstances(
-                noun: noun, teacherIsGiven: configuration.teacher.isGiven, hasCategories: hasCategories)
-            summary.sections = [verdict.verdictSection(noun), verdict.worthSection(run)]
-            summary.highlights = verdict.highlights
+                noun: noun, teacherIsGiven: configuration.teacher.isGiven, hasCategories: hasCategories,
+                samplesAreGiven: !configuration.teacher.samples.isEmpty, dataAreSamples: configuration.data.fromTeacher,
+                isGuided: configuration.distil.teacherGuidance > 1)
+            summary.sections = [verdict.verdictSection(noun, caveats: run.caveats), verdict.worthSection(run)]
+            summary.highlights = verdict.highlights(run)
             if BestStudent.choosesByTestedExamples(configuration) {
                 summary.remarks.append(
                     "An earlier version began this run: \(noun.plural) that test the student may also have helped to choose it."

@@ -16,6 +16,9 @@ package protocol JudgedData {
     /// The indices among which copies are sought, and others, which show how near an example comes to them by chance.
     var originals: (searched: [Int], others: [Int]) { get }
 
+    /// The sample of each place that the teacher's owner has drawn, in the networks' numbers. By default nil, and the run draws them.
+    var givenSamples: Tensor? { get }
+
     /// What the networks are told in order to draw for these places.
     func condition(of places: [Int]) throws -> Condition
 
@@ -29,6 +32,10 @@ package protocol JudgedData {
     /// The numbers in which copies are sought, `[N, numbers]`: those of real examples, and of the samples of the first places.
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor
     func searchedNumbers(of samples: Tensor) throws -> Tensor
+}
+
+extension JudgedData {
+    package var givenSamples: Tensor? { nil }
 }
 
 extension GridLayout {

@@ -45,17 +45,37 @@ extension Judgement {
     struct Circumstances {
         let noun: ExampleNoun
         var teacherIsGiven = false, hasCategories = false
+        var samplesAreGiven = false, dataAreSamples = false, isGuided = false
+
+        /// What a reader must know before the verdict.
+        var caveats: [String] {
+            [
+                (
+                    dataAreSamples,
+                    "This run had no real data: wherever this report says data or real, it means samples of the teacher."
+                ),
+                (samplesAreGiven, "The verdict on the teacher is about the samples that you gave."),
+                (
+                    isGuided && !dataAreSamples,
+                    "Guidance makes samples more typical than the data, so compare the student with its teacher."
+                ),
+            ].filter(\.0).map(\.1)
+        }
     }
 
-    var highlights: [EvaluationSummary.Highlight] {
+    func highlights(_ run: Circumstances) -> [EvaluationSummary.Highlight] {
         let (own, whole) = (comparison[0], comparison[comparison.count - 1])
+        let ownTeacher = "the teacher with \(counted(whole.networkCalls, "call"))"
         return [
             .init(
                 NumberText.share(student.auc),
                 "AUC of the strongest classifier (0.5: like the data, 1: always told apart)"),
             .init(
-                NumberText.share(teacher.auc), "the same for the teacher with \(counted(whole.networkCalls, "call"))"),
-            .init(NumberText.figure(whole.secondsPerExample / own.secondsPerExample) + "×", "as fast as that teacher"),
+                NumberText.share(teacher.auc),
+                "the same for " + (run.samplesAreGiven ? "your samples of the teacher" : ownTeacher)),
+            .init(
+                NumberText.figure(whole.secondsPerExample / own.secondsPerExample) + "×",
+                "as fast as " + (run.samplesAreGiven ? ownTeacher : "that teacher")),
         ]
     }
 
@@ -65,7 +85,7 @@ extension Judgement {
     ///       boosted trees                    0.683     0.671        0.496
     ///     distance                           0.120     0.090        0.011
     ///     coverage                           0.951     0.955        0.968
-    func verdictSection(_ noun: ExampleNoun) -> EvaluationSummary.Section {
+    func verdictSection(_ noun: ExampleNoun, caveats: [String] = []) -> EvaluationSummary.Section {
         let verdicts = [student, teacher, otherData]
         var table = [["", "student", "teacher", "other data"]]
         table.append(["AUC of the strongest classifier"] + verdicts.map { NumberText.share($0.auc) })
@@ -77,7 +97,7 @@ extension Judgement {
         table.append(["coverage"] + verdicts.map { NumberText.share($0.coverage) })
         return .init(
             title: "Are the samples like the data?",
-            sentences: [student.text(on: noun.plural)] + (copies.map { [$0.finding(on: "student")] } ?? []),
+            sentences: caveats + [student.text(on: noun.plural)] + (copies.map { [$0.finding(on: "student")] } ?? []),
             items: student.differences, table: table,
             note:
                 "The classifiers had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
@@ -139,6 +159,10 @@ extension Judgement {
         if student.isWorse(than: teacher) {
             return
                 "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more network calls."
+        }
+        if run.dataAreSamples || run.isGuided { return nil }
+        if run.samplesAreGiven {
+            return "Your samples of the teacher are no nearer to the data, so a better teacher would help most."
         }
         if run.teacherIsGiven {
             return

@@ -25,6 +25,7 @@ package final class Judging {
     /// Begins the stage, and draws. `condition` begins with that of the data's places, and may go on for the kind's own figures.
     package init(_ stage: EvaluationStage, _ data: any JudgedData, condition: Condition) throws {
         (self.stage, self.data, drawings) = (stage, data, stage.drawings(condition))
+        drawings.teacher.given = data.givenSamples
         let (count, fewer) = (data.indices.count, JudgingPlan.comparedCount(of: data.indices.count))
         try stage.begin(examples: 3 * count + 2 * condition.count + configuration.fewStepSamplers.count * fewer)
         // Files of arrays are often compressed in large pieces.
@@ -83,10 +84,14 @@ package final class Judging {
         let short =
             fewer == real.count
             ? order : Order(tested: tested, learnt: Array(order.learnt.prefix(fewer - tested.count)))
+        // Nobody knows what given samples have cost, so the run's own sampler stands in this comparison.
+        let full =
+            try data.givenSamples == nil
+            ? (drawings.teacher, short(teacher)) : best(of: [configuration.teacherSampler], at: short.places)
         let rivals =
             try [(drawings.student, short(student))]
             + configuration.fewStepSamplers.compactMap { try best(of: $0, at: short.places) }
-            + [(drawings.teacher, short(teacher))]
+            + [full].compactMap(\.self)
 
         func trial(_ samples: [Evidence], _ order: Order) -> Trial {
             Trial(data.examiner, real: order(real), samples: samples, testedCount: order.tested.count)

@@ -67,15 +67,13 @@ package struct JudgingPlan: Sendable, Equatable {
 extension RunConfiguration {
     /// For each of 1, 2, 4 and 8 steps that are fewer than the teacher's own: the samplers with which somebody would try them.
     var fewStepSamplers: [[any TeacherSampler]] {
-        let makesOneCallEach = teacher.sampler == .ddim || teacher.sampler == .dpmSolver
-        var multistep = teacher
-        multistep.sampler = .multistep
+        let makesOneCallEach = [.ddim, .dpmSolver, .ancestral].contains(teacher.sampler)
         let longer = [2, 4, 8].map { steps in
-            ([multistep] + (makesOneCallEach ? [teacher] : [])).map {
-                $0.makeSampler(steps: steps, guidance: evaluate.teacherGuidance)
+            ([.multistep] + (makesOneCallEach ? [teacher.sampler] : [])).map {
+                sampler($0, steps: steps, guidance: evaluate.teacherGuidance)
             }
         }
-        let single: any TeacherSampler = EvenDDIMSampler(steps: 1, guidance: Float(evaluate.teacherGuidance))
+        let single = sampler(.ddim, steps: 1, guidance: evaluate.teacherGuidance)
         return ([[single]] + longer).filter { $0[0].networkCalls < teacherSampler.networkCalls }
     }
 }

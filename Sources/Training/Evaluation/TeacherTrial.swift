@@ -1,5 +1,6 @@
 package import DMDDatasets
 package import DMDDiffusion
+import DMDFiles
 import DMDModels
 import DMDTensors
 
@@ -58,12 +59,11 @@ package struct TeacherTrial {
         order = SampleOrder(seed: seed, count: images.count)
         let size = images.elementCount
         count = min(size > 4096 ? 8 : max(fewest, 4096 / size), images.count)
-        spread = PixelSpread(images.pixels)
-        var mean = [Double](repeating: 0, count: size)
-        for (index, pixel) in images.pixels.enumerated() {
-            mean[index % size] += Double(pixel) / Double(images.count)
+        spread = PixelSpread(images.pixels, images.batch.condition, drawnBy: teacher.denoiser)
+        mean = (0..<size).map { entry in
+            let drawn = (0..<images.count).filter { teacher.denoiser.mask?.isDrawn(entry, images.numbers[$0]) ?? true }
+            return drawn.reduce(0) { $0 + Double(images.pixels[$1 * size + entry]) / Double(drawn.count) }
         }
-        self.mean = mean
     }
 
     /// Tries these noise levels.
@@ -88,9 +88,9 @@ package struct TeacherTrial {
             let noisy = noised(
                 Variable(clean), sigma: levels, noise: stream.normal(clean.shape, step: number, firstSample: first))
             let denoised = denoiser(noisy, sigma: levels, condition: condition, .frozen(weights)).value
-            teacher += errors(clean) { Double(denoised.pointer[$0]) }
-            shrunk += errors(clean) { spread.mean + gain * (Double(noisy.value.pointer[$0]) - spread.mean) }
-            average += errors(clean) { mean[$0 % mean.count] }
+            teacher += errors(clean, condition) { Double(denoised.pointer[$0]) }
+            shrunk += errors(clean, condition) { spread.mean + gain * (Double(noisy.value.pointer[$0]) - spread.mean) }
+            average += errors(clean, condition) { mean[$0 % mean.count] }
         }
         let isShrunk = shrunk.reduce(0, +) < average.reduce(0, +)
         let rival = isShrunk ? shrunk : average
@@ -107,10 +107,11 @@ package struct TeacherTrial {
     }
 
     /// The mean squared error of each image.
-    private func errors(_ clean: Tensor, _ estimate: (Int) -> Double) -> [Double] {
+    private func errors(_ clean: Tensor, _ condition: Condition, _ estimate: (Int) -> Double) -> [Double] {
         let size = clean.shape.countPerSample
         return (0..<clean.shape[0]).map { n in
             (n * size..<(n + 1) * size).reduce(0.0) { sum, index in
+                guard denoiser.mask?.isDrawn(index % size, condition.numbers[n]) ?? true else { return sum }
                 let difference = estimate(index) - Double(clean.pointer[index])
                 return sum + difference * difference
             } / Double(size)

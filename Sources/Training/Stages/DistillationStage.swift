@@ -227,6 +227,11 @@ package final class DistillationStage: TrainingStage {
         let (made, real): (ImageStatistics, ImageStatistics) =
             if let deviation = images.source.standardisedDeviation {
                 (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
+            } else if step.denoiser.mask != nil {
+                (
+                    ImageStatistics(arrays: result.images, batch: batch),
+                    ImageStatistics(arrays: draws.realImages, batch: batch)
+                )
             } else {
                 (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
             }

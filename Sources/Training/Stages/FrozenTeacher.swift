@@ -26,11 +26,11 @@ package struct FrozenTeacher {
         critic.rounding != nil && weights.precision == critic.weights.precision ? weights.rounded() : weights
     }
 
-    /// Its samples within the student's range. What is not finite stays, so that it is noticed.
-    func clipped(_ samples: Tensor) -> Tensor {
+    /// Its samples within the student's range. Known entries stay, and so does what is not finite, so that it is noticed.
+    package func clipped(_ samples: Tensor, _ condition: Condition) -> Tensor {
         guard let range = denoiser.studentRange else { return samples }
         let values = samples.elements.map { $0.isFinite ? min(max($0, range.lowerBound), range.upperBound) : $0 }
-        return Tensor(values, samples.shape)
+        return denoiser.completed(Variable(Tensor(values, samples.shape)), condition).value
     }
 
     /// The exact denoiser of the points of `mixture2d`, for the same images as `denoiser`. It computes on the CPU even if

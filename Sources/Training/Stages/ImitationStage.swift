@@ -82,7 +82,7 @@ package final class ImitationStage: TrainingStage {
         let made = sampler.sample(
             teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigmas[call]] : []
         ) { input = $0 }
-        let targets = settings.clipsSamples ? teacher.clipped(made) : made
+        let targets = settings.clipsSamples ? teacher.clipped(made, condition) : made
         return NoiseImagePairs(call: call, noise: input, images: targets, condition: condition)
     }
 

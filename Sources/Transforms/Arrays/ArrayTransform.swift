@@ -60,15 +60,17 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// The first step of the conditions, to float32.
     package internal(set) var conditionColumns: [ConditionColumn]?
     /// The second step: true for those that enter as their logarithms.
-    let areLogarithms: [Bool]
-    let conditions: Spread
+    var areLogarithms: [Bool]
+    var conditions: Spread
+    /// It reads the conditions in the units of the data. Our own networks have 0 in the entries that are not drawn.
+    package private(set) var mask: EntryMask?
 
     /// Logarithms are at most this large. Only an untrained network goes further, and exponentials would overflow.
     static let mostLogarithm: Float = 40
 
     /// The mean and the standard deviation of each number.
     struct Spread: Sendable, Equatable, Codable {
-        let means: [Float], deviations: [Float]
+        var means: [Float], deviations: [Float]
 
         init(width: Int, deviation: Float = 1) {
             (means, deviations) = (Array(repeating: 0, count: width), Array(repeating: deviation, count: width))
@@ -118,7 +120,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// True if each number that a network learns has the mean 0 and the deviation `sigmaData`.
     package var standardises: Bool {
         switch scaling {
-        case .columns(let curves): !curves.arePixels
+        case .columns(let curves): !curves.arePixels && mask == nil
         case .unchanged: false
         case .shares, .quantiles, .linear, .logarithm: true
         }
@@ -172,6 +174,24 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         return transform
     }
 
+    /// The same transform under a mask, whose flags then reach the networks as they are.
+    package func masked(by mask: EntryMask?) -> Self {
+        guard let mask, let columns = conditionColumns else { return self }
+        var transform = self
+        transform.mask = mask
+        let encodedPlaces = columns.map(\.width).consecutiveRanges
+        for flag in mask.flags.places where columns[flag].classCount == nil {
+            let place = encodedPlaces[flag].lowerBound
+            transform.conditionColumns?[flag] = ConditionColumn(
+                range: min(0, columns[flag].least)...max(1, columns[flag].most))
+            (
+                transform.areLogarithms[place], transform.conditions.means[place],
+                transform.conditions.deviations[place]
+            ) = (false, 0, 1)
+        }
+        return transform
+    }
+
     /// True if the transform belongs to a network that makes `width` numbers and reads `numberCount`.
     package func fits(width: Int, numberCount: Int) -> Bool {
         isIntact && networkPlaces.count == width && self.numberCount == numberCount
@@ -179,6 +199,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 
     /// False in a damaged file.
     package var isIntact: Bool {
+        guard mask?.fits(conditionCount: conditionCount) ?? true else { return false }
         let numberCount = encodedCount
         var valueCount = width
         switch scaling {
@@ -232,7 +253,10 @@ extension ArrayTransform {
     func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
         let example = inDetectorOrder(example)
         if case .unchanged = scaling { return example.map { Float($0) } }
-        if case .columns(let curves) = scaling { return curves.encoded(example, number: number, sigmaData: sigmaData) }
+        if case .columns(let curves) = scaling {
+            let numbers = curves.encoded(example, number: number, sigmaData: sigmaData)
+            return mask?.cleared(numbers, conditions) ?? numbers
+        }
         let energy = Float(conditions.first ?? 1)
         let numbers = Self.scaled(
             Self.cells(example, negligible: negligible), scaling, energy: energy, hasRoots: energyDependence != nil)
@@ -326,6 +350,11 @@ extension ArrayTransform {
     }
 
     func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        let example = unscaled(row, conditions: conditions, sigmaData: sigmaData)
+        return mask?.completed(example, conditions) ?? example
+    }
+
+    private func unscaled(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
         let cells =
             if case .columns(let curves) = scaling {

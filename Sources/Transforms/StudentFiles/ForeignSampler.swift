@@ -36,5 +36,7 @@ package struct ForeignSampler {
         metadata["student.timeSizes"] = JSONEncoder.sorted().text(of: network.graph?.time.sizes ?? [])
         metadata["student.timeType"] = "\(network.graph?.time.type ?? .float32)"
         metadata["student.baseline"] = network.baselineJSON
+        metadata["student.mask"] = network.mask.map { JSONEncoder.sorted().text(of: $0) }
+        metadata["student.maskInputs"] = network.maskFields.map { JSONEncoder.sorted().text(of: $0.map(\.name)) }
     }
 }

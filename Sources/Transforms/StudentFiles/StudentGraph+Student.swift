@@ -1,4 +1,5 @@
 import DMDDiffusion
+import DMDFiles
 package import DMDModels
 package import DMDTensors
 
@@ -39,6 +40,7 @@ extension StudentGraph {
         let finite = areFinite.choosing(all, else: 0)
         var values = transform.decoded(
             network.learntShades?.pictures(of: finite) ?? finite, conditions, sigmaData: Float(network.sigmaData))
+        values = transform.mask?.completed(values, conditions) ?? values
         if let host {
             let whole = conditions.converted(toFloat64: values.isFloat64)
             values = (values / whole)[host.places].converted(toFloat64: false)
@@ -80,11 +82,23 @@ extension StudentGraph {
         }
         let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output) { _, examples in
             // Clipping alone would turn a NaN into a bound, and hide it from the status.
-            denoiser.studentRange.map { examples.atLeast($0.lowerBound).atMost($0.upperBound) + examples * 0 }
+            let clipped =
+                denoiser.studentRange.map { examples.atLeast($0.lowerBound).atMost($0.upperBound) + examples * 0 }
                 ?? examples
+            return encoded.flatMap { form.mask?.completed(clipped, $0) } ?? clipped
         }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
+    }
+}
+
+extension EntryMask {
+    fileprivate func completed(_ example: GraphValue, _ conditions: GraphValue) -> GraphValue {
+        func entries(_ source: Source) -> GraphValue {
+            conditions[(0..<example.count).map(source.place)].converted(toFloat64: example.isFloat64)
+        }
+        let isGiven = (entries(flags).absolute * -1).step
+        return isGiven.choosing(entries(known ?? flags), else: example)
     }
 }
 

@@ -221,7 +221,9 @@ struct SampleCommand: ParsableCommand {
             output == nil || format == .png || format == .folder
         else {
             throw CommandFailure(
-                .usage, "\(path) draws pictures without words or labels: use only --images, --seed and --output")
+                .usage,
+                "\(path) draws pictures without words or labels: use only --images, --seed, and --output with a .png file or a folder"
+            )
         }
         let output = try outputPath(of: URL(fileURLWithPath: path).lastPathComponent)
         let teacher = try Teacher(contentsOf: path)

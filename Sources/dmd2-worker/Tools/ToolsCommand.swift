@@ -16,7 +16,8 @@ struct ToolsCommand: AsyncParsableCommand {
         ])
 
     struct DataCommand: ParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "data", subcommands: [DataCheckCommand.self])
+        static let configuration = CommandConfiguration(
+            commandName: "data", subcommands: [DataCheckCommand.self, DataDrawCommand.self])
     }
 
     struct Checkpoint: ParsableCommand {

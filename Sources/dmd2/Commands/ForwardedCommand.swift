@@ -37,4 +37,5 @@ enum Sample: ForwardedTool { static let description = ToolDescription.sample }
 enum Serve: ForwardedTool { static let description = ToolDescription.serve }
 enum Bench: ForwardedTool { static let description = ToolDescription.bench }
 enum CheckData: ForwardedTool { static let (description, parents) = (ToolDescription.dataCheck, ["data"]) }
+enum DrawData: ForwardedTool { static let (description, parents) = (ToolDescription.dataDraw, ["data"]) }
 enum Export: ForwardedTool { static let (description, parents) = (ToolDescription.export, ["checkpoint"]) }

@@ -25,6 +25,9 @@ class Examples:
     # Arguments of the model that are the same for all examples.
     constants: dict[str, Data] = field(default_factory=dict)
 
+    def __len__(self) -> int:
+        return len(self.arrays[self.value_names[0]])
+
     def add(self, own: Field, values: Data) -> None:
         self.form.fields.append(own)
         self.arrays[own.name] = own.coding.encode(values, own.name)
@@ -33,13 +36,18 @@ class Examples:
     def value_names(self) -> list[str]:
         return [name for name in self.arrays if name not in self.form.conditions]
 
-    def inputs(self, count: int) -> list[Array]:
-        """The first examples as a model gets them, and then their conditions."""
+    @property
+    def sizes(self) -> dict[str, list[int]]:
+        """Those of an example in each array that is generated."""
+        return {name: list(self.arrays[name].shape[1:]) for name in self.value_names}
+
+    def inputs(self, count: int, conditions: Sequence[str] = ()) -> list[Array]:
+        """The first examples as a network gets them, and then some of their conditions."""
         values = [self.arrays[name][:count] for name in self.value_names]
         if len({array.shape for array in values}) > 1:
-            raise Error(f"{listed(self.value_names)} have different sizes; give the one array that the model denoises")
+            values = [np.concatenate([array.reshape(len(array), -1) for array in values], 1)]
         x = values[0] if len(values) == 1 and self.form.container != "frame" else np.stack(values, 1)
-        return [x, *(self.arrays[name][:count] for name in self.form.conditions)]
+        return [x, *(self.arrays[name][:count] for name in conditions)]
 
 
 def read_examples(data: Data, conditions: Data, arguments: Sequence[str] = (), has_model: bool = False) -> Examples:
@@ -49,7 +57,11 @@ def read_examples(data: Data, conditions: Data, arguments: Sequence[str] = (), h
             data = data.to_pandas()
         except ImportError as failure:
             raise Error(f"a {type(data).__name__} is read through pandas and pyarrow; install them") from failure
-    if isinstance(data, Mapping) or hasattr(data, "columns") and hasattr(data, "items"):
+    if isinstance(data, Mapping) and isinstance(conditions, Mapping) and conditions.keys().isdisjoint(data):
+        arrays = {name: part for name, part in conditions.items() if not is_constant(part)}
+        examples = _of_table({**data, **arrays}, list(arrays), has_model)
+        examples.constants = {name: part for name, part in conditions.items() if name not in arrays}
+    elif isinstance(data, Mapping) or hasattr(data, "columns") and hasattr(data, "items"):
         examples = _of_table(data, column_labels(conditions), has_model)
     else:
         values, *others = _parts(data)

@@ -6,15 +6,16 @@ import json
 import logging
 import pickle
 import random
-from collections.abc import Sequence
-from dataclasses import asdict
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 
 import numpy as np
 
 from ._call import Call, Signature
-from ._examples import named_conditions, read_examples
+from ._examples import Examples, named_conditions, read_examples
 from ._graph import CALL_KEY, Graph
+from ._guidance import Unconditional
 from ._messages import BAD_DATA, Error, listed
 from ._progress import shown
 from ._types import Array, Data, Module, PathName
@@ -37,18 +38,32 @@ def export(model: Module, path: PathName, data: Data, *conditions: Data, **named
         data: A few examples, which give the sizes of the input.
         conditions: Their conditions, in the order of the model's arguments.
         named: Conditions by the names of the model's arguments. A single number, text, truth value or `None` is the
-            same in each call, and does not become an input of the file.
+            same in each call, and does not become an input of the file. `unconditional=` stores an array that stands
+            for no condition, as in `distil`.
     """
     check_module(model)
     signature = Signature(model)
+    none = None if "unconditional" in signature.named else named.pop("unconditional", None)
     if hasattr(data, "shape"):
         data = data[:TRIAL_COUNT].to_numpy() if hasattr(data, "columns") else data[:TRIAL_COUNT]
     parts = [part if hasattr(part, "ndim") else np.asarray(part) for part in conditions]
     arguments = signature.order(list(named))[2:]
     examples = read_examples(data, named_conditions(parts, arguments) | named or None, arguments, has_model=True)
-    call = signature.call(examples.form.conditions, examples.constants)
+    call = call_for(model, examples)
+    stored = Unconditional(none, call.conditions, examples.arrays).arrays
     with shown("checking and exporting the model", after_seconds=5):
-        write_checked(model, call, examples.inputs(TRIAL_COUNT), Path(path))
+        write_checked(model, call, examples.inputs(TRIAL_COUNT, call.conditions), Path(path), stored)
+
+
+def call_for(model: Module, examples: Examples, masks: Sequence[str] = ()) -> Call:
+    """The model gets those of the `masks` among the conditions for which it has an argument."""
+    signature = Signature(model)
+    conditions = [name for name in examples.form.conditions if name not in masks or name in signature.named]
+    call = signature.call(conditions, examples.constants, {} if examples.form.container == "frame" else examples.sizes)
+    if not call.arrays and len(set(map(tuple, examples.sizes.values()))) > 1:
+        cure = f"name them like the arguments of forward({listed(signature.named)})"
+        raise Error(f"{listed(examples.value_names)} have different sizes; {cure}")
+    return call
 
 
 def check_module(model: Module) -> None:
@@ -63,7 +78,7 @@ def check_module(model: Module) -> None:
         raise Error(f"PyTorch {torch.__version__} cannot export the model; install 2.7 or newer")
 
 
-def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path) -> Graph:
+def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path, none: Mapping[str, Array]) -> Graph:
     """`inputs` are some examples and their conditions. The model and PyTorch's random numbers stay as they are."""
     import torch
 
@@ -75,7 +90,7 @@ def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path
         arguments = trial_arguments(own, call, inputs, batches=(batch, 2))
         uses_generator = _check_repeats(own, call, arguments)
         try:
-            write(own, call, arguments, path)
+            write(own, call, arguments, path, none)
         except Error as failure:
             if uses_generator:
                 raise Error(DRAWS_RANDOM_NUMBERS, BAD_DATA) from failure
@@ -137,7 +152,10 @@ def copy_for_export(model: Module) -> Module:
 
 
 def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches: Sequence[int]) -> tuple[Data, ...]:
-    """Two examples, their times and their conditions. The times have the first usual form that the model takes."""
+    """Two examples, their times and their conditions. The times have the first usual form that the model takes.
+
+    It notes in `call` if the model also returns a variance.
+    """
     import torch
 
     def tensor(name: str, array: Array, batch: int) -> Data:
@@ -155,10 +173,12 @@ def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches:
         except Exception as failure:  # of the user's code
             failures.append(failure)
             continue
-        if torch.is_tensor(output) and output.shape == x.shape:
+        doubled = tuple(size * (2 if axis == 1 else 1) for axis, size in enumerate(x.shape))
+        if torch.is_tensor(output) and output.shape in (x.shape, doubled):
+            call.has_variance = output.shape != x.shape
             return tuple(given[:2].clone() for given in arguments)
         found = f"the sizes {list(output.shape)}" if torch.is_tensor(output) else f"a {type(output).__name__}"
-        cure = "give the inner network, or wrap it to return only the prediction, without a loss or a learned variance"
+        cure = "give the inner network, or wrap it to return only the prediction, without a loss"
         failures.append(Error(f"the model returns {found} for examples of {list(x.shape)}; {cure}", BAD_DATA))
     if wrong_outputs := [found for found in failures if isinstance(found, Error)]:
         raise wrong_outputs[0]
@@ -168,11 +188,45 @@ def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches:
     raise Error(f"model(noisy, time, *conditions) fails for the sizes {listed(shapes)}: {reasons}") from failures[0]
 
 
-def write(model: Module, call: Call, arguments: tuple[Data, ...], path: Path) -> None:
+def write(
+    model: Module, call: Call, arguments: tuple[Data, ...], path: Path, none: Mapping[str, Array] | None = None
+) -> None:
+    """`none` has what stands for no condition, for some of them."""
+    import torch
+    from onnxscript import ir
+
+    from ._complex import AsRealPairs
+
+    is_adapted = not call.is_plain
+    try:
+        try:
+            program = _exported(_adapted(model, call, nullcontext) if is_adapted else model, arguments)
+        except torch.onnx.OnnxExporterError as failure:
+            if "complex" not in str(failure).lower():
+                raise
+            is_adapted, program = True, _exported(_adapted(model, call, AsRealPairs), arguments)
+    except Exception as failure:  # the exporter has no common type for them
+        cause: BaseException = failure
+        while cause.__cause__:
+            cause = cause.__cause__
+        reason = str(cause).strip().partition("\n")[0] or type(cause).__name__
+        raise Error(f"PyTorch cannot export the model: {reason}") from failure
+    program.model.metadata_props[CALL_KEY] = json.dumps(call.stored)
+    if is_adapted:
+        _name_conditions(program.model.graph, call.conditions)
+    for condition, array in (none or {}).items():
+        name = f"unconditional.{program.model.graph.inputs[2 + call.conditions.index(condition)].name}"
+        program.model.graph.register_initializer(ir.Value(name=name, const_value=ir.tensor(array, name=name)))
+    try:
+        program.save(path, external_data=True)
+    except OSError as failure:
+        raise Error(f"cannot write {path}: {failure.strerror}") from failure
+
+
+def _exported(module: Module, arguments: tuple[Data, ...]) -> Data:
+    """With a free batch size, if the module allows that."""
     import torch
 
-    is_adapted = bool(call.keywords or call.constants)
-    module = _adapted(model, call) if is_adapted else model
     free = torch.export.ShapesCollection()
     for given in arguments:
         free[given] = {0: torch.export.Dim.DYNAMIC}
@@ -180,24 +234,9 @@ def write(model: Module, call: Call, arguments: tuple[Data, ...], path: Path) ->
     logging.getLogger("torch.onnx._internal.exporter._registration").setLevel(logging.ERROR)
     options = {"dynamo": True, "optimize": False, "opset_version": 23, "verbose": False}
     try:
-        try:
-            shapes = free.dynamic_shapes(module, arguments)
-            program = torch.onnx.export(module, arguments, dynamic_shapes=shapes, **options)
-        except torch.onnx.OnnxExporterError:
-            program = torch.onnx.export(module, arguments, **options)
-    except Exception as failure:  # the exporter has no common type for them
-        cause: BaseException = failure
-        while cause.__cause__:
-            cause = cause.__cause__
-        reason = str(cause).strip().partition("\n")[0] or type(cause).__name__
-        raise Error(f"PyTorch cannot export the model: {reason}") from failure
-    program.model.metadata_props[CALL_KEY] = json.dumps(asdict(call))
-    if is_adapted:
-        _name_conditions(program.model.graph, call.conditions)
-    try:
-        program.save(path, external_data=True)
-    except OSError as failure:
-        raise Error(f"cannot write {path}: {failure.strerror}") from failure
+        return torch.onnx.export(module, arguments, dynamic_shapes=free.dynamic_shapes(module, arguments), **options)
+    except torch.onnx.OnnxExporterError:
+        return torch.onnx.export(module, arguments, **options)
 
 
 def _check_repeats(model: Module, call: Call, arguments: tuple[Data, ...]) -> bool:
@@ -220,13 +259,14 @@ def _check_repeats(model: Module, call: Call, arguments: tuple[Data, ...]) -> bo
     return uses_generator
 
 
-def _adapted(model: Module, call: Call) -> Module:
+def _adapted(model: Module, call: Call, mode: Callable[[], Data]) -> Module:
     """A module that takes its inputs by position. It shares the model's tables, so the weights keep their names."""
     import torch
 
     class Adapter(torch.nn.Module):
         def forward(self, *adapted: Data) -> Data:
-            return call(model, *adapted)
+            with mode():
+                return call(model, *adapted)
 
     adapter = Adapter().eval()
     for table in "_modules", "_parameters", "_buffers", "_non_persistent_buffers_set":

@@ -1,9 +1,11 @@
 """The folder of a call of `distil`.
 
     run/              the run
-    data-DIGEST/      data.npz, and in form.json how its owner had it
+    data-DIGEST/      data.npz, and in form.json how its owner had it. If a teacher has drawn the data, the name of an
+                      empty file conditions-DIGEST tells for which conditions.
     model-DIGEST/     model.onnx, whose metadata say how its module is called
     features-DIGEST/  features.onnx
+    samples-DIGEST/   samples.npz, which the teacher's owner has drawn
 
 Inputs are named after their content. So none replaces a file, and a name tells whether a run began with them.
 """
@@ -23,8 +25,8 @@ from ._messages import UNUSABLE_FOLDER, Error
 from ._types import PathName
 
 DIGEST_LENGTH = 16
-KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features"}
-OTHERS = {"data": "other data or conditions", "model": "another model or other weights", "features": "other features"}
+KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features", "samples": "teacher.samples"}
+OTHERS = {"data": "other data or conditions", "model": "another model or other weights"}
 
 
 def recorded(run: Path, key: str) -> str:
@@ -89,7 +91,7 @@ class Folder:
         """Gives the files of a draft their lasting place, unless a run continues that began with others."""
         place = self.path / f"{kind}-{digest[:DIGEST_LENGTH]}"
         if self.continues and Path(recorded(self.run, KEYS[kind])).parent.name != place.name:
-            raise self.refusal(OTHERS[kind])
+            raise self.refusal(OTHERS.get(kind, f"other {kind}"))
         if not place.exists():
             place.mkdir()
             self._added.append((kind, place))

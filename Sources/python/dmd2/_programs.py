@@ -1,18 +1,20 @@
 """Runs the command `dmd2`, and turns what it says into progress, warnings and errors."""
 
+import json
 import os
 import re
 import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import IO
 
 from ._messages import Error, warn
 from ._progress import Progress, shown
+from ._types import Data
 
 # What a run says when all is well. Every other note is a warning, so that no new kind of doubt can go unseen.
 ROUTINE = re.compile(
@@ -43,6 +45,8 @@ BAD_ENDING = re.compile(r"^(?:the student is unhealthy|stopped before the end).*
 CURES = {
     r"--(fresh|named)": r"\1=True",
     r"more --minutes": "more minutes",
+    r"give it --minutes (\d+)": r"give it minutes=\1",
+    r"say it in network\.unconditional": "say it as unconditional=...",
     r"set another run\.folder": "name another folder",
     r"--set ([a-z]+\.\w+)=(\d+|NUMBER)\b": r'settings={"\1": \2}',
     r"--set '([a-z]+\.\w+)=\[a, b\]'": r'settings={"\1": ["a", "b"]}',
@@ -80,6 +84,15 @@ def command(*arguments: object, shows_progress: bool | None = None) -> str:
     for doubt in BAD_ENDING.findall(ending):
         warn(_for_python(doubt))
     return ending
+
+
+def assignments(keys: Mapping[str, object]) -> list[str]:
+    """The options that set configuration keys."""
+
+    def plain(value: Data) -> Data:
+        return value.tolist() if hasattr(value, "tolist") else list(value) if isinstance(value, range) else str(value)
+
+    return [f"--set={key}={json.dumps(value, ensure_ascii=False, default=plain)}" for key, value in keys.items()]
 
 
 def _follow(words: list[str], progress: Progress, tells_routine: bool) -> str:

@@ -3,6 +3,7 @@
 import json
 from collections.abc import Callable, Mapping
 from functools import reduce
+from itertools import accumulate, pairwise
 from typing import Any
 
 import numpy as np
@@ -19,6 +20,8 @@ def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph) -> 
 
     def own(name: str, like: Data) -> Data:
         found = reduce(lambda part, key: getattr(part, key, None), name.split("."), model)
+        if torch.is_tensor(found) and found.is_complex():
+            found = torch.view_as_real(found.detach())
         return found if torch.is_tensor(found) and found.shape == like.shape else None
 
     for name, weight in trained.items():
@@ -32,33 +35,38 @@ def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph) -> 
     model.eval()
 
 
-def sampler(model: Module, call: Call, metadata: Mapping[str, str]) -> Callable[..., Data]:
+def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[str]) -> Callable[..., Data]:
+    """`order` has the conditions as their owner gave them, if that is known."""
     import torch
 
     steps, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
     time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
-    waves = json.loads(metadata["student.waves"])
+    waves, mask = json.loads(metadata["student.waves"]), json.loads(metadata.get("student.mask", "null"))
+    inputs_of_student = call.conditions + json.loads(metadata.get("student.maskInputs", "[]"))
+    names = order if set(order) == set(inputs_of_student) else inputs_of_student
 
     def draw(*inputs: Data, **named: Data) -> Data:
-        noises, given = inputs[: len(steps)], inputs[len(steps) :]
+        noises = [call.joined(z) if call.arrays and isinstance(z, Mapping) else z for z in inputs[: len(steps)]]
+        given = inputs[len(steps) :]
         if len(noises) < len(steps) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
             raise Error(f"give a torch.Tensor of noise for each call ({len(steps)}), and then the conditions")
-        rest = call.conditions[len(given) :]
-        if len(given) > len(call.conditions) or named.keys() != set(rest):
-            raise Error(f"after the noise, give the conditions that the student has learnt: {listed(call.conditions)}")
-        conditions = [_like_in_training(part, noises[0]) for part in (*given, *(named[name] for name in rest))]
+        if len(given) > len(names) or named.keys() != set(names[len(given) :]):
+            raise Error(f"after the noise, give the conditions that the student has learnt: {listed(names)}")
+        named |= zip(names, given, strict=False)
+        conditions = [like_in_training(named[name], noises[0]) for name in inputs_of_student]
         y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
         y = y + sum(_wave(wave, noises[0], steps[0]["noise"]) for wave in waves)
         for c, noise in zip(steps, noises, strict=True):
             x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
-            output = call(model, c["input"] * x, times, *(part.clone() for part in conditions))
+            output = call(model, c["input"] * x, times, *(part.clone() for part in conditions[: len(call.conditions)]))
             y = (c["baseline"] * guess + c["skip"] * x + c["output"] * output).clamp(c["least"], c["most"])
-        return y
+            y = _completed(y, mask, conditions) if mask else y
+        return call.split(y) if call.arrays else y
 
     return draw
 
 
-def _like_in_training(condition: Data, noise: Data) -> Data:
+def like_in_training(condition: Data, noise: Data) -> Data:
     import torch
 
     tensor = condition if torch.is_tensor(condition) else torch.tensor(np.asarray(condition))
@@ -66,10 +74,27 @@ def _like_in_training(condition: Data, noise: Data) -> Data:
     return tensor.to(noise.device, dtype)
 
 
+def _side_by_side(conditions: Data) -> Data:
+    import torch
+
+    return torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
+
+
+def _completed(examples: Data, mask: Mapping[str, Any], conditions: Data) -> Data:
+    def entries(source: Mapping[str, Any]) -> Data:
+        first, end = source["places"]
+        if (first, end) not in pairwise(accumulate((part[0].numel() for part in conditions), initial=0)):
+            raise Error("give the mask and the other conditions in the sizes that the student has learnt them in")
+        places = first + np.arange(examples[0].numel()) // source["repeats"] % (end - first)
+        return _side_by_side(conditions)[:, places].reshape_as(examples).to(examples)
+
+    return examples.where(entries(mask["flags"]) != 0, entries(mask["known"]) if "known" in mask else 0)
+
+
 def _guess(baseline: Mapping[str, Any], conditions: Data) -> Data:
     import torch
 
-    known = torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
+    known = _side_by_side(conditions)
     grid, channels = baseline["grid"], []
     for c in baseline["channels"]:
         source = known.as_strided((len(known), 1, *c["sizes"]), (known.shape[1], 1, *c["strides"]), c["first"])

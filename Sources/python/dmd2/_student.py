@@ -135,7 +135,7 @@ class Student:
         """Replaces the weights of your PyTorch module by the student's, and returns a function that draws samples.
 
         The function takes standard normal noise for each of the student's calls, and then the conditions, as in
-        `draw(torch.randn_like(x), labels)`.
+        `draw(torch.randn_like(x), labels)`. If the model denoises several arrays, noise and samples are dictionaries.
 
         Args:
             model: The teacher, or a new module of the same class.
@@ -150,7 +150,7 @@ class Student:
                 weights, metadata = {name: file.get_tensor(name) for name in file.keys()}, file.metadata()
         graph = Graph(self.run / "network.onnx")
         load_weights(model, weights, graph)
-        return sampler(model, self._call(model, graph), metadata)
+        return sampler(model, self._call(model, graph), metadata, self._form().conditions)
 
     def _call(self, model: Module, graph: Graph) -> Call:
         """The teacher's own file tells it. The run's copy has no metadata, so without that file only names do."""

@@ -1,0 +1,56 @@
+import DMDCoordination
+import DMDDatasets
+import DMDEvaluation
+import DMDFiles
+import DMDTensors
+import DMDTraining
+
+/// The samples of `teacher.samples`. The judges need equal conditions on both sides, so each is paired with a real example that has its own.
+struct GivenSamples {
+    private let arrays: ArrayData
+    /// For the index of a real example, that of its sample.
+    private var partners: [Int: Int] = [:]
+
+    /// Nil if the run has none. Throws: if they are unlike the data, or too few for a verdict.
+    init?(_ kind: any ArrayKind, _ source: any OriginalArrays) throws {
+        let path = kind.configuration.teacher.samples
+        guard !path.isEmpty else { return nil }
+        arrays = try kind.openArrays(at: path)
+        guard arrays.sizes == source.shape.sizes else {
+            throw DatasetError.unusable(
+                source: "teacher.samples",
+                problem: "a sample has the sizes \(arrays.sizes), but an example \(source.shape.sizes)")
+        }
+        guard arrays.count >= Trial.fewestExamples else {
+            throw DatasetError.unusable(
+                source: "teacher.samples",
+                problem: "it has \(counted(arrays.count, "sample")); draw at least \(Trial.fewestExamples)")
+        }
+        var waiting: [[Float]: [Int]] = [:]
+        try arrays.forEachRow(0..<arrays.count) { waiting[$1.conditions.map(Float.init), default: []].append($0) }
+        let split = kind.split(count: source.count)
+        // Data can be sorted, so examples from all over them choose first.
+        let order =
+            split.heldOut.spread(atMost: arrays.count)
+            + split.training.spread(atMost: max(1, arrays.count - split.heldOut.count)) + (0..<source.count)
+        for batch in order.indices.batches(ofRowsOf: source.elementCount) where partners.count < arrays.count {
+            for (index, row) in zip(order[batch], try source.rows(Array(order[batch]))) where partners[index] == nil {
+                partners[index] = waiting[row.conditions.map(Float.init)]?.popLast()
+            }
+        }
+        guard partners.count >= Trial.fewestExamples, split.heldOut.contains(where: hasPartner) else {
+            throw DatasetError.unusable(
+                source: "teacher.samples",
+                problem:
+                    "\(partners.count) of the samples have the conditions of an example; draw at least \(Trial.fewestExamples) for conditions from the data"
+            )
+        }
+    }
+
+    func hasPartner(_ example: Int) -> Bool { partners[example] != nil }
+
+    /// `[N, 1, 1, numbers]`, for examples that have partners.
+    func samples(for examples: [Int]) throws -> Tensor {
+        try ArrayExamples(arrays: arrays).examples(examples.compactMap { partners[$0] }).batch.images
+    }
+}
