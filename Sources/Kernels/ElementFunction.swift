@@ -10,6 +10,8 @@ package enum ElementFunction: Sendable, CaseIterable {
     case less, equal
     /// a where b is not 0, and 0 elsewhere, even if a is not finite.
     case masked
+    /// a where it is positive, and elsewhere b a, or b (exp(a) - 1).
+    case leakyReLU, elu
 
     /// False if the derivative by operand 0 or 1 is always 0.
     package func hasSlope(_ operand: Int) -> Bool {
@@ -52,6 +54,8 @@ package enum ElementFunction: Sendable, CaseIterable {
         case .less: return a.ifBelow(b, one, otherwise: zero)
         case .equal: return a.ifEqual(b, one, otherwise: zero)
         case .masked: return b.ifEqual(zero, zero, otherwise: a)
+        case .leakyReLU: return zero.ifBelow(a, a, otherwise: b * a)
+        case .elu: return zero.ifBelow(a, a, otherwise: b * (a.exponential() - one))
         }
     }
 
@@ -82,6 +86,10 @@ package enum ElementFunction: Sendable, CaseIterable {
         case .minimum: return a.ifBelow(b, isFirst ? one : zero, otherwise: isFirst ? zero : one)
         case .maximum: return b.ifBelow(a, isFirst ? one : zero, otherwise: isFirst ? zero : one)
         case .masked: return isFirst ? b.ifEqual(zero, zero, otherwise: one) : zero
+        case .leakyReLU: return zero.ifBelow(a, isFirst ? one : zero, otherwise: isFirst ? b : a)
+        case .elu:
+            let exponential = a.exponential()
+            return zero.ifBelow(a, isFirst ? one : zero, otherwise: isFirst ? b * exponential : exponential - one)
         }
     }
 }

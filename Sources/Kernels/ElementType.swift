@@ -57,6 +57,9 @@ protocol VectorElement: BitwiseCopyable {
     static func load(_ pointer: UnsafePointer<Self>) -> Lanes
     /// Stores sixteen elements from `pointer` on, rounded to nearest even.
     static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<Self>)
+    /// The same for fewer than sixteen. A load puts `fill` into the other lanes.
+    static func load(_ pointer: UnsafePointer<Self>, first count: Int, fill: Float) -> Lanes
+    static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<Self>, first count: Int)
 }
 
 extension Float: VectorElement {
@@ -66,6 +69,14 @@ extension Float: VectorElement {
     static func load(_ pointer: UnsafePointer<Float>) -> Lanes { pointer.lanes(0) }
     @inline(always)
     static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<Float>) { pointer.store(value, 0) }
+    @inline(always)
+    static func load(_ pointer: UnsafePointer<Float>, first count: Int, fill: Float) -> Lanes {
+        shim_load_first(pointer, count, fill)
+    }
+    @inline(always)
+    static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<Float>, first count: Int) {
+        shim_store_first(value, pointer, count)
+    }
 }
 
 /// The upper half of a float32.
@@ -91,6 +102,18 @@ struct BFloat16: VectorElement {
     static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<BFloat16>) {
         UnsafeMutableRawPointer(pointer).storeBytes(of: shim_float_to_bfloat16(value), as: SIMD16<UInt16>.self)
     }
+
+    @inline(always)
+    static func load(_ pointer: UnsafePointer<BFloat16>, first count: Int, fill: Float) -> Lanes {
+        var value = Lanes(repeating: fill)
+        for lane in 0..<count { value[lane] = pointer[lane].float }
+        return value
+    }
+
+    @inline(always)
+    static func store(_ value: Lanes, _ pointer: UnsafeMutablePointer<BFloat16>, first count: Int) {
+        for lane in 0..<count { pointer[lane] = BFloat16(value[lane]) }
+    }
 }
 
 /// Sixteen elements or, at the end of a run, fewer.
@@ -100,20 +123,13 @@ enum Chunk {
     static func load<Element: VectorElement>(
         _ pointer: UnsafePointer<Element>, _ count: Int, fill: Float = 0
     ) -> Lanes {
-        if count >= 16 { return Element.load(pointer) }
-        var value = Lanes(repeating: fill)
-        for lane in 0..<count { value[lane] = pointer[lane].float }
-        return value
+        count >= 16 ? Element.load(pointer) : Element.load(pointer, first: count, fill: fill)
     }
 
     /// Stores the first `count` lanes from `pointer` on.
     @inline(always)
     static func store<Element: VectorElement>(_ value: Lanes, _ pointer: UnsafeMutablePointer<Element>, _ count: Int) {
-        if count >= 16 {
-            Element.store(value, pointer)
-        } else {
-            for lane in 0..<count { pointer[lane] = Element(value[lane]) }
-        }
+        if count >= 16 { Element.store(value, pointer) } else { Element.store(value, pointer, first: count) }
     }
 
     /// Calls `body` with the offset and length of each run of up to sixteen in `0..<count`.

@@ -6,23 +6,17 @@ package typealias Lanes = SIMD16<Float>
 extension UnsafePointer<Float> {
     /// The sixteen floats from `index` on; no alignment is needed.
     @inline(always)
-    func lanes(_ index: Int) -> Lanes {
-        UnsafeRawPointer(self + index).loadUnaligned(as: Lanes.self)
-    }
+    func lanes(_ index: Int) -> Lanes { shim_load(self + index) }
 }
 
 extension UnsafeMutablePointer<Float> {
     /// The sixteen floats from `index` on; no alignment is needed.
     @inline(always)
-    func lanes(_ index: Int) -> Lanes {
-        UnsafeRawPointer(self + index).loadUnaligned(as: Lanes.self)
-    }
+    func lanes(_ index: Int) -> Lanes { shim_load(self + index) }
 
     /// Stores sixteen floats from `index` on; no alignment is needed.
     @inline(always)
-    func store(_ value: Lanes, _ index: Int) {
-        UnsafeMutableRawPointer(self + index).storeBytes(of: value, as: Lanes.self)
-    }
+    func store(_ value: Lanes, _ index: Int) { shim_store(value, self + index) }
 }
 
 // These operators hide the standard library's, and give the same bits with one instruction for each register.

@@ -56,6 +56,49 @@ package enum MatrixProduct {
         }
     }
 
+    /// The same for `count` pairs of matrices, which lie one after another. With `adds`, they are gradients and are added to `c`.
+    package static func multiply(
+        pairs count: Int, _ a: UnsafePointer<Float>, transposedA: Bool, _ b: UnsafePointer<Float>, transposedB: Bool,
+        into c: UnsafeMutablePointer<Float>, rows: Int, inner: Int, columns: Int, adds: Bool
+    ) {
+        kernel(.matrixProduct(rows: count * rows, inner: inner, columns: columns), .matrixProduct) { memory in
+            let a = memory.read(a, [count] + (transposedA ? [inner, rows] : [rows, inner]))
+            let b = memory.read(b, [count] + (transposedB ? [columns, inner] : [inner, columns]))
+            let products = a.dotGeneral(
+                b, contracting: ([transposedA ? 1 : 2], [transposedB ? 2 : 1]), batching: ([0], [0]))
+            if adds { memory.add(products, to: c) } else { memory.write(products, to: c) }
+        } computed: {
+            // A library takes longer to begin so small a product, as of a molecule's atoms, than this loop to finish it.
+            guard columns <= 16, rows <= 32, inner <= 32 else {
+                for pair in 0..<count {
+                    multiply(
+                        a + pair * rows * inner, transposedA: transposedA, b + pair * inner * columns,
+                        transposedB: transposedB, into: c + pair * rows * columns, rows: rows, inner: inner,
+                        columns: columns, beta: adds ? 1 : 0, isGradient: adds)
+                }
+                return
+            }
+            let (down, along) = transposedA ? (1, rows) : (inner, 1)
+            ThreadPool.forEach(count, serial: count * rows * inner < 16_384, scratchCount: 16 * inner) { pair, right in
+                let (a, b, c) = (a + pair * rows * inner, b + pair * inner * columns, c + pair * rows * columns)
+                for term in 0..<inner {
+                    right.store(
+                        transposedB
+                            ? shim_load_apart(b + term, inner, columns) : Chunk.load(b + term * columns, columns),
+                        16 * term)
+                }
+                for row in 0..<rows {
+                    var sum = adds ? Chunk.load(UnsafePointer(c + row * columns), columns) : .zero
+                    for term in 0..<inner {
+                        let left = Lanes(repeating: a[row &* down &+ term &* along])
+                        sum = VectorMath.multiplyAdd(left, right.lanes(16 &* term), sum)
+                    }
+                    Chunk.store(sum, c + row * columns, columns)
+                }
+            }
+        }
+    }
+
     /// A symmetric result is computed in strips of this many rows, each up to the diagonal.
     private static let stripRows = 32
 

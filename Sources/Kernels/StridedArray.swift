@@ -1,3 +1,4 @@
+import CDMDVector
 import DMDDevices
 
 /// Floats with ``Strides``. Its two kernels serve copies, functions with broadcasting, reductions, and the gradients of all.
@@ -22,6 +23,7 @@ package struct StridedArray {
         } computed: {
             forEachBlock(a, b, b) { block in
                 switch function {
+                case .identity where block.isTransposing: Self.transpose(update, block)
                 case .identity: Self.run(update, block) { a, _, _ in a }
                 case .add: Self.run(update, block) { a, b, _ in a + b }
                 case .subtract: Self.run(update, block) { a, b, _ in a - b }
@@ -54,15 +56,20 @@ package struct StridedArray {
         let target, a, b, c: UnsafeMutablePointer<Float>
         let rows, length: Int
         let along, down: SIMD4<Int>
+
+        /// True if the rows of the target are the columns of `a`.
+        var isTransposing: Bool { along[0] == 1 && down[0] != 0 && along[1] > 1 && down[1] == 1 }
     }
 
-    private func forEachBlock(_ a: Self, _ b: Self, _ c: Self, _ body: (Block) -> Void) {
-        let blocks = Blocks([strides, a.strides, b.strides, c.strides])
+    private func forEachBlock(_ first: Self, _ second: Self, _ third: Self, _ body: (Block) -> Void) {
+        let blocks = Blocks([strides, first.strides, second.strides, third.strides])
         let (along, down) = (blocks.steps(fromLast: 0), blocks.steps(fromLast: 1))
-        blocks.visit { first, rows, length in
+        // The closure must capture no strides, which each block would then retain.
+        let (target, a, b, c) = (start, first.start, second.start, third.start)
+        blocks.visit { offsets, rows, length in
             body(
                 Block(
-                    target: start + first[0], a: a.start + first[1], b: b.start + first[2], c: c.start + first[3],
+                    target: target + offsets[0], a: a + offsets[1], b: b + offsets[2], c: c + offsets[3],
                     rows: rows, length: length, along: along, down: down))
         }
     }
@@ -70,25 +77,37 @@ package struct StridedArray {
     /// No closure here may capture `value`: the compiler would call it for each vector instead of inlining it.
     @inline(always)
     private static func run(_ update: Update, _ block: Block, _ value: (Lanes, Lanes, Lanes) -> Lanes) {
-        let (length, along, down) = (block.length, block.along, block.down)
+        // The compiler makes a loop for each call, and leaves out what its steps rule out.
+        if block.along == .one {
+            run(update, block, along: .one, value)
+        } else if block.along.max() <= 1 {
+            run(update, block, along: block.along & 1, value)
+        } else {
+            run(update, block, along: block.along, value)
+        }
+    }
+
+    @inline(always)
+    private static func run(
+        _ update: Update, _ block: Block, along: SIMD4<Int>, _ value: (Lanes, Lanes, Lanes) -> Lanes
+    ) {
+        let (length, down) = (block.length, block.down)
         let neutral = Lanes(repeating: update == .maximum ? -.infinity : 0)
         var (target, a, b, c) = (block.target, block.a, block.b, block.c)
         let (step, stepA, stepB, stepC) = (along[0], along[1], along[2], along[3])
         for _ in 0..<block.rows {
             var (total, done) = (neutral, 0)
             while done < length {
-                let (place, count) = (target + done &* step, min(16, length &- done))
+                let (place, count) = (target + done &* step, length &- done)
                 let new = value(
                     Self.load(a + done &* stepA, stepA, count), Self.load(b + done &* stepB, stepB, count),
                     Self.load(c + done &* stepC, stepC, count))
-                if update == .replace {
-                    Self.store(new, place, step, count)
-                } else if step == 0 {
+                if update != .replace, step == 0 {
                     let lanes = Lanes(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15)
                     total = Self.joined(
                         update, total, lanes.ifBelow(new.constant(Float(count)), new, otherwise: neutral))
                 } else {
-                    Self.store(Self.joined(update, Self.load(place, step, count), new), place, step, count)
+                    Self.write(update, new, place, step, count)
                 }
                 done &+= 16
             }
@@ -96,6 +115,27 @@ package struct StridedArray {
                 target.pointee = Self.joined(update, target.pointee, lanesOf: total)
             }
             (target, a, b, c) = (target + down[0], a + down[1], b + down[2], c + down[3])
+        }
+    }
+
+    /// In tiles of 16 x 16, so that both arrays are read and written in whole vectors.
+    @inline(never)
+    private static func transpose(_ update: Update, _ block: Block) {
+        withUnsafeTemporaryAllocation(of: Float.self, capacity: 256) { buffer in
+            guard let tile = buffer.baseAddress else { return }
+            let (sourceStep, targetStep) = (block.along[1], block.down[0])
+            Chunk.forEach(block.rows) { row, rows in
+                Chunk.forEach(block.length) { column, columns in
+                    let (source, target) = (
+                        block.a + row + column &* sourceStep, block.target + row &* targetStep + column
+                    )
+                    for line in 0..<columns { tile.store(load(source + line &* sourceStep, 1, rows), 16 &* line) }
+                    shim_transpose(tile, 16, tile, 16)
+                    for line in 0..<rows {
+                        write(update, tile.lanes(16 &* line), target + line &* targetStep, 1, columns)
+                    }
+                }
+            }
         }
     }
 
@@ -113,35 +153,46 @@ package struct StridedArray {
         return two(old, two(two(four(0), four(2)), two(four(1), four(3))))
     }
 
-    /// Lanes beyond `count` repeat the last element.
+    /// Up to sixteen of `count` elements. Further lanes are 1 or repeat an element, which no function is slow for.
     @inline(always)
     private static func load(_ x: UnsafeMutablePointer<Float>, _ step: Int, _ count: Int) -> Lanes {
-        if step == 1 && count == 16 { return x.lanes(0) }
-        if step == 0 { return Lanes(repeating: x.pointee) }
-        @inline(always) func at(_ lane: Int) -> Float { x[min(lane, count &- 1) &* step] }
-        return Lanes(
-            at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7), at(8), at(9), at(10), at(11), at(12), at(13),
-            at(14),
-            at(15))
+        if step == 1 { return Chunk.load(UnsafePointer(x), count, fill: 1) }
+        return step == 0 ? Lanes(repeating: x.pointee) : shim_load_apart(x, step, count)
     }
 
     @inline(always)
-    private static func store(_ value: Lanes, _ x: UnsafeMutablePointer<Float>, _ step: Int, _ count: Int) {
-        if step == 1 && count == 16 { return x.store(value, 0) }
-        for lane in 0..<count { x[lane &* step] = value[lane] }
+    private static func write(
+        _ update: Update, _ new: Lanes, _ x: UnsafeMutablePointer<Float>, _ step: Int, _ count: Int
+    ) {
+        let value = update == .replace ? new : joined(update, load(x, step, count), new)
+        if step == 1 { Chunk.store(value, x, count) } else { shim_store_apart(value, x, step, count) }
     }
 }
 
 /// The outer loops over four arrays, of which the first is written. A block is their last two axes.
 private struct Blocks {
-    private var axes: [(size: Int, steps: SIMD4<Int>)]
+    private typealias Axis = (size: Int, steps: SIMD4<Int>)
+    private var axes: [Axis]
+    /// The fewest elements of the slowest axis that a thread takes.
+    private var leastShare = 1
 
     init(_ arrays: [Strides]) {
         axes = Strides.joinedAxes(of: arrays)
-        if axes.isEmpty { axes = [(1, .zero)] }
-        // Short rows would leave most lanes empty.
-        if axes[axes.count - 1].size < 12, let long = axes.lastIndex(where: { $0.size >= 16 }) {
-            axes.append(axes.remove(at: long))
+        guard let last = axes.last else {
+            axes = [(1, .zero)]
+            return
+        }
+        func moveLast(_ axis: Int) { axes.append(axes.remove(at: axis)) }
+        if let written = axes.lastIndex(where: { $0.steps[0] == 1 && $0.steps[1] > 1 && $0.size >= 4 }),
+            let read = axes.lastIndex(where: { $0.steps[1] == 1 && $0.steps[0] > 1 && $0.size >= 4 })
+        {
+            // The first operand is transposed.
+            moveLast(read)
+            moveLast(written > read ? written - 1 : written)
+            if axes.count == 2 { leastShare = 16 }
+        } else if last.size < (last.steps.max() > 1 ? 12 : 4), let long = axes.lastIndex(where: { $0.size >= 16 }) {
+            // Short rows would leave most lanes empty. That costs less than to fetch elements one by one.
+            moveLast(long)
         }
     }
 
@@ -151,17 +202,22 @@ private struct Blocks {
     @inline(never)
     func visit(_ body: (_ first: SIMD4<Int>, _ rows: Int, _ length: Int) -> Void) {
         let (size, inner) = (axes[0].size, axes.dropFirst().reduce(1) { $0 * $1.size })
-        ThreadPool.forRanges(size, grain: axes[0].steps[0] == 0 ? size : max(1, 16_384 / inner)) {
-            visit(axis: 0, from: axes[0].steps &* $0.lowerBound, count: $0.count, body)
+        let grain = axes[0].steps[0] == 0 ? size : max(1, 16_384 / inner / leastShare) * leastShare
+        axes.withUnsafeBufferPointer { axes in
+            ThreadPool.forRanges(size, grain: grain) {
+                Self.visit(axes, 0, from: axes[0].steps &* $0.lowerBound, count: $0.count, body)
+            }
         }
     }
 
-    private func visit(axis: Int, from first: SIMD4<Int>, count: Int, _ body: (SIMD4<Int>, Int, Int) -> Void) {
+    private static func visit(
+        _ axes: UnsafeBufferPointer<Axis>, _ axis: Int, from first: SIMD4<Int>, count: Int,
+        _ body: (SIMD4<Int>, Int, Int) -> Void
+    ) {
         if axes.count == 1 { return body(first, 1, count) }
         if axis + 2 == axes.count { return body(first, count, axes[axis + 1].size) }
-        for index in 0..<count {
-            visit(axis: axis + 1, from: first &+ axes[axis].steps &* index, count: axes[axis + 1].size, body)
-        }
+        let (steps, size) = (axes[axis].steps, axes[axis + 1].size)
+        for index in 0..<count { visit(axes, axis + 1, from: first &+ steps &* index, count: size, body) }
     }
 }
 

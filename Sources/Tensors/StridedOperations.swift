@@ -65,7 +65,6 @@ package struct BatchedProduct: Sendable {
         var isTransposed = false
 
         var turned: Self { Self(start: start, rows: columns, columns: rows, isTransposed: !isTransposed) }
-        subscript(index: Int) -> UnsafeMutablePointer<Float> { start + index * rows * columns }
     }
 
     /// Result: `[count, rows, columns]`.
@@ -88,11 +87,8 @@ package struct BatchedProduct: Sendable {
 
     private func multiply(_ a: Matrices, _ b: Matrices, _ c: Matrices, adds: Bool = false) {
         if c.isTransposed { return multiply(b.turned, a.turned, c.turned, adds: adds) }
-        for index in 0..<count {
-            MatrixProduct.multiply(
-                a[index], transposedA: a.isTransposed, b[index], transposedB: b.isTransposed, into: c[index],
-                rows: c.rows,
-                inner: a.columns, columns: c.columns, beta: adds ? 1 : 0, isGradient: adds)
-        }
+        MatrixProduct.multiply(
+            pairs: count, a.start, transposedA: a.isTransposed, b.start, transposedB: b.isTransposed, into: c.start,
+            rows: c.rows, inner: a.columns, columns: c.columns, adds: adds)
     }
 }

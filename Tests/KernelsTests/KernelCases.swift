@@ -95,6 +95,15 @@ private func floatCases() -> [KernelCase] {
                 beta: beta
             ) { new($0, $1) }
         }
+        + products.map { transposedA, transposedB, beta in
+            let (a, b) = (new(3 * 6 * 8).floats, new(3 * 8 * 10).floats)
+            return writing(3 * 6 * 10) {
+                MatrixProduct.multiply(
+                    pairs: 3, a, transposedA: transposedA, b, transposedB: transposedB, into: $0.floats, rows: 6,
+                    inner: 8,
+                    columns: 10, adds: beta != 0)
+            }
+        }
 }
 
 private func stridedCases() -> [KernelCase] {

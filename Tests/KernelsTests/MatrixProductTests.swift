@@ -40,6 +40,32 @@ private func matrixProductEqualsDefinition(sizes: Sizes, transposes: Bool) {
     }
 }
 
+@Test(
+    "The products of several pairs are those of each pair, small or not",
+    arguments: [
+        Sizes(rows: 9, inner: 9, columns: 9), Sizes(rows: 32, inner: 3, columns: 16),
+        Sizes(rows: 5, inner: 32, columns: 1), Sizes(rows: 3, inner: 7, columns: 17),
+    ], [false, true])
+private func productsOfPairs(sizes: Sizes, adds: Bool) {
+    let (rows, inner, columns) = (sizes.rows, sizes.inner, sizes.columns)
+    let (a, b) = (numbers(3 * rows * inner, seed: 1), numbers(3 * inner * columns, seed: 2))
+    let start = numbers(3 * rows * columns, seed: 3)
+    for (transposedA, transposedB) in [(false, false), (false, true), (true, false), (true, true)] {
+        var c = start
+        MatrixProduct.multiply(
+            pairs: 3, a, transposedA: transposedA, b, transposedB: transposedB, into: &c, rows: rows, inner: inner,
+            columns: columns, adds: adds)
+        let expected = (0..<3).flatMap { pair in
+            var one = Array(start[(pair * rows * columns)...].prefix(rows * columns))
+            MatrixProduct.multiply(
+                Array(a[(pair * rows * inner)...]), transposedA: transposedA, Array(b[(pair * inner * columns)...]),
+                transposedB: transposedB, into: &one, rows: rows, inner: inner, columns: columns, beta: adds ? 1 : 0)
+            return one.map(Double.init)
+        }
+        #expect(largestError(c, expected) < 1e-6)
+    }
+}
+
 @Test("With beta 0, the old contents of the result do not matter, even if they are not numbers")
 func matrixProductIgnoresOldContents() {
     var c: [Float] = [.nan, .infinity]

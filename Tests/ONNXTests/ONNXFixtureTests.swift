@@ -140,6 +140,16 @@ struct ONNXFixture {
             copy.sha256 == network.sha256 && copy.layout == network.layout && copy.classCounts == network.classCounts)
     }
 
+    @Test("A volume that is padded differently along its axes still uses our convolution of planes")
+    func unequalPadding() throws {
+        let fixture = try ONNXFixture("\(ownFixtures)/onnx/cylinder-3d")
+        let (x, known) = try fixture.inputs([0, 1])
+        let calls = DryRun.calls {
+            _ = fixture.network(Variable(x), known: known, [.output], .frozen(NetworkWeights(fixture.network.layout)))
+        }
+        #expect(calls.keys.contains { if case .convolution(_, let shape, _) = $0 { shape.kernel == 3 } else { false } })
+    }
+
     @Test("Layers that an ONNX file has in pieces run as our fused kernels", arguments: ["unet2d", "monai-3d", "dit"])
     func fusion(name: String) throws {
         let fixture = try ONNXFixture("\(ownFixtures)/onnx/\(name)")

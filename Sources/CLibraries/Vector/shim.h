@@ -4,6 +4,8 @@
 /* Vector operations of the compiler that Swift's SIMD types have no spelling for, or spell as a call per lane. Each is one
    or two instructions where the target has them, and the same value by other ones where it has not. */
 typedef float shim_float16 __attribute__((ext_vector_type(16)));
+typedef float shim_float8 __attribute__((ext_vector_type(8)));
+typedef int shim_int8 __attribute__((ext_vector_type(8)));
 typedef uint16_t shim_uint16x16 __attribute__((ext_vector_type(16)));
 typedef uint32_t shim_uint32x16 __attribute__((ext_vector_type(16)));
 
@@ -68,6 +70,62 @@ static inline __attribute__((always_inline)) void shim_add_to_sums(
     *values += wide;
     *magnitudes += __builtin_elementwise_abs(wide);
     *squares += wide * wide;
+}
+
+/* Sixteen floats at any address. Swift's own loads and stores become calls in a function that is large enough. */
+static inline __attribute__((always_inline)) shim_float16 shim_load(const float *source) {
+    shim_float16 value;
+    __builtin_memcpy(&value, source, 64);
+    return value;
+}
+
+static inline __attribute__((always_inline)) void shim_store(shim_float16 value, float *target) {
+    __builtin_memcpy(target, &value, 64);
+}
+
+/* The first `count` floats, fewer than sixteen, and `fill` in the other lanes. No memory behind them is touched. */
+static inline __attribute__((always_inline)) shim_float16 shim_load_first(const float *source, long count, float fill) {
+    shim_float16 value = fill;
+#if defined __AVX512F__
+    value = __builtin_ia32_loadups512_mask(source, value, (1 << count) - 1);
+#elif defined __AVX2__
+    const shim_int8 lanes = {0, 1, 2, 3, 4, 5, 6, 7}, low = lanes < (int)count, high = lanes + 8 < (int)count;
+    value.lo = low ? __builtin_ia32_maskloadps256((const shim_float8 *)source, low) : value.lo;
+    value.hi = high ? __builtin_ia32_maskloadps256((const shim_float8 *)(source + 8), high) : value.hi;
+#else
+    for (long lane = 0; lane < count; lane++) value[lane] = source[lane];
+#endif
+    return value;
+}
+
+/* Stores the first `count` lanes, fewer than sixteen. With AVX2, AMD's masked stores are slower than a loop. */
+static inline __attribute__((always_inline)) void shim_store_first(shim_float16 value, float *target, long count) {
+#if defined __AVX512F__
+    __builtin_ia32_storeups512_mask(target, value, (1 << count) - 1);
+#else
+    float lanes[16];
+    __builtin_memcpy(lanes, &value, 64);
+    for (long lane = 0; lane < count; lane++) target[lane] = lanes[lane];
+#endif
+}
+
+/* Up to sixteen floats that lie `step` apart. Inlined, its addresses would slow down the loops that never need them. */
+static __attribute__((noinline, pure)) shim_float16 shim_load_apart(const float *source, long step, long count) {
+    if (count < 16) {
+        shim_float16 value = source[0];
+        for (long lane = 1; lane < count; lane++) value[lane] = source[lane * step];
+        return value;
+    }
+    shim_float16 value;
+#pragma unroll
+    for (int lane = 0; lane < 16; lane++) value[lane] = source[lane * step];
+    return value;
+}
+
+static __attribute__((noinline)) void shim_store_apart(shim_float16 value, float *target, long step, long count) {
+    float lanes[16];
+    __builtin_memcpy(lanes, &value, 64);
+    for (long lane = 0; lane < count && lane < 16; lane++) target[lane * step] = lanes[lane];
 }
 
 /* Turns a block of 16 x 16 floats. Four times, the elements at even places go to the first half. */

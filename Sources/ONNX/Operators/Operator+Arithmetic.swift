@@ -29,8 +29,8 @@ extension Operator {
         },
 
         "Relu": { n, b in try b.map(.maximum, n[0], 0) },
-        "LeakyRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n.node.number("alpha", or: 0.01)) } },
-        "PRelu": { n, b in try n.rectified { try b.map(.multiply, $0, n[1]) } },
+        "LeakyRelu": { n, b in try b.map(.leakyReLU, n[0], n.node.number("alpha", or: 0.01)) },
+        "PRelu": { n, b in try b.map(.leakyReLU, n[0], n[1]) },
         "Elu": { n, _ in try n.elu(alpha: 1) },
         "Selu": { n, b in try b.map(.multiply, n.elu(alpha: 1.673_263_2), n.node.number("gamma", or: 1.050_701)) },
         "HardSigmoid": { n, _ in
@@ -96,24 +96,13 @@ extension Operator {
         { n, b in try n.inputs.indices.dropFirst().reduce(n[0]) { try b.map(function, $0, n[$1]) } }
     }
 
-    /// The positive part of the input, plus a function of the negative part.
-    private func rectified(_ function: (View) throws -> View) throws -> View {
-        try builder.map(
-            .add, builder.map(.maximum, self[0], 0), function(builder.map(.minimum, builder.filled(0), self[0])))
-    }
-
     /// A straight line, cut at 0 and 1.
     private func ramp(slope: Double, middle: Double) throws -> View {
         let line = try builder.map(.add, builder.map(.multiply, self[0], slope), middle)
         return try builder.map(.minimum, builder.map(.maximum, line, 0), 1)
     }
 
-    private func elu(alpha: Double) throws -> View {
-        try rectified {
-            try builder.map(
-                .multiply, builder.map(.subtract, builder.map(.exponential, $0), 1), node.number("alpha", or: alpha))
-        }
-    }
+    private func elu(alpha: Double) throws -> View { try builder.map(.elu, self[0], node.number("alpha", or: alpha)) }
 
     /// The maxima, or with the sign -1 the minima. Those of no elements are the opposite end of all values.
     private func extremes(sign: Double) throws -> View {

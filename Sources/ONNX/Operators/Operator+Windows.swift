@@ -102,12 +102,21 @@ extension Operator {
         let (x, weight, groups, windows) = try operandsOfConvolution(isTransposed: false)
         let (last, channelsLast) = (windows[windows.count - 1], [0] + Array(2..<x.rank) + [1])
         let hasPlanes =
-            groups == 1 && windows.count > 1 && max(last.padding.start, last.padding.end) < last.taps
-            && windows.suffix(2).allSatisfy {
-                ($0.taps, $0.stride, $0.dilation) == (last.taps, last.stride, 1) && $0.padding == last.padding
-            }
+            groups == 1 && windows.count > 1
+            && windows.suffix(2).allSatisfy { ($0.taps, $0.stride, $0.dilation) == (last.taps, last.stride, 1) }
         let gathered = windows.dropLast(hasPlanes ? 2 : 0)
         var image = try builder.dense(x.transposed(channelsLast))
+        // The kernel pads both axes of a plane alike, and by less than its taps. Further zeros are written out.
+        let padding = windows[gathered.count...].reduce((start: last.taps - 1, end: last.taps - 1)) {
+            (min($0.start, $1.padding.start), min($0.end, $1.padding.end))
+        }
+        for (axis, window) in windows.enumerated().dropFirst(gathered.count) {
+            let rest = (start: window.padding.start - padding.start, end: window.padding.end - padding.end)
+            let places = try builder.table(rest.start + window.length + rest.end) {
+                (0..<window.length).contains($0 - rest.start) ? $0 - rest.start : nil
+            }
+            image = try builder.selected(image, axis: 1 + axis, places)
+        }
         for (axis, window) in gathered.enumerated().reversed() {
             image = try builder.split(
                 builder.selected(image, axis: 1 + axis, window.places(builder)), axis: 1 + axis,
@@ -127,7 +136,7 @@ extension Operator {
                     weight.transposed(
                         [0] + Array(2..<2 + gathered.count) + [1] + Array(2 + gathered.count..<weight.rank)),
                     [weight.sizes[0], depth] + plane.map { _ in last.taps }),
-                stride: hasPlanes ? last.stride : 1, padding: hasPlanes ? last.padding : (0, 0))
+                stride: hasPlanes ? last.stride : 1, padding: hasPlanes ? padding : (0, 0))
         } else {
             // With the groups last, a depthwise convolution reads its weights in rows.
             let (group, input, output) = (channel, channel + 1, channel + 2)
