@@ -43,7 +43,7 @@ struct ONNXBackbone: Backbone {
 
 struct ONNXFamily: NetworkFamily {
     let name = "onnx"
-    let isForeign = true, readsArrays = true, hasBFloat16 = false
+    let isForeign = true, readsArrays = true
     var network: ONNXNetwork?
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {

@@ -117,10 +117,8 @@ extension PlanBuilder {
         let operands = try [abs(factor - 1) < 1e-6 ? q : map(.multiply, q, factor), k, v].map {
             try dense($0.transposed(order), [q.sizes[0], $0.sizes[tokens], heads * channels])
         }
-        return try emit(
-            .layer { attention($0[0], keys: $0[1], values: $0[2], heads: heads, isCausal: isCausal) }, operands,
-            order.map { q.sizes[$0] }
-        ).restored(from: order)
+        return try emit(.attention(heads: heads, isCausal: isCausal), operands, order.map { q.sizes[$0] })
+            .restored(from: order)
     }
 
     /// A vector of one number for each channel of `x` `[N, C, ...]`, in sizes that are broadcast to it.

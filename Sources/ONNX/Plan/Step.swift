@@ -28,6 +28,8 @@ struct Step: Sendable {
         case groupNorm(Norm)
         /// Of image, weight and bias; then of gamma and beta, and of the addend, if it has them.
         case convolution(Convolution)
+        /// Of queries, keys and values.
+        case attention(heads: Int, isCausal: Bool)
         /// Any other, which is not fused.
         case layer(@Sendable ([Variable]) -> Variable)
 
@@ -42,11 +44,19 @@ struct Step: Sendable {
     var operands: [View]
     var result: View
 
+    /// Layers with fewer channels stay in float32. They gain little, and they include those that read the data.
+    private static let leastBFloat16Channels = 64
+
     /// `buffers` are those of the operands. An addend that nothing else holds is overwritten.
+    ///
+    /// All buffers are float32. Only wide convolutions and attention compute in the precision of the `weights`.
     func callAsFunction(_ buffers: inout [Variable], _ weights: NetworkWeights) -> Variable {
         func shape(_ view: View) -> Shape { Shape(view.rank <= Limit.rank ? view.sizes : [view.count]) }
         func shaped(_ x: Variable, like view: View) -> Variable { x.shape == shape(view) ? x : reshape(x, shape(view)) }
         func operand(_ index: Int) -> Variable { shaped(buffers[index], like: operands[index]) }
+        func type(channels: Int) -> ElementType {
+            channels >= Self.leastBFloat16Channels ? weights.precision : .float32
+        }
         switch operation {
         case .map(let function, let target, let update):
             return mapped(function, buffers, operands.map(\.strides), to: target, of: shape(result), update)
@@ -54,15 +64,24 @@ struct Step: Sendable {
         case .silu: return silu(buffers[0])
         case .groupNorm(let norm): return groupNormalization(operand(0), norm.arguments(operand(1), operand(2)))
         case .layer(let layer): return shaped(layer(operands.indices.map(operand)), like: result)
+        case .attention(let heads, let isCausal):
+            let x = operands.indices.map { convert(operand($0), to: type(channels: operands[0].sizes[2])) }
+            let y = attention(x[0], keys: x[1], values: x[2], heads: heads, isCausal: isCausal)
+            return shaped(convert(y, to: .float32), like: result)
         case .convolution(let own):
             let (packed, version) = own.layer.map(weights.packedForms) ?? (PackedWeights(keeping: .nothing), 0)
             let arguments = ConvolutionArguments(
                 weight: ConvolutionWeight(operand(1)), bias: operand(2), stride: own.stride, padding: own.padding.start,
                 endPadding: own.padding.end, packed: packed, version: version)
             var addend = own.hasAddend ? shaped(buffers.removeLast(), like: result) : nil
-            guard let norm = own.norm else { return convolution(operand(0), arguments, adding: addend.take()) }
-            return normalizedConvolution(
-                operand(0), norm.arguments(operand(3), operand(4)), arguments, adding: addend.take())
+            func convolved(_ x: Variable, adding addend: consuming Variable?) -> Variable {
+                guard let norm = own.norm else { return convolution(x, arguments, adding: addend) }
+                return normalizedConvolution(x, norm.arguments(operand(3), operand(4)), arguments, adding: addend)
+            }
+            let type = type(channels: min(operands[1].sizes[0], operands[1].sizes[1]))
+            if type == .float32 { return convolved(operand(0), adding: addend.take()) }
+            let y = convert(convolved(convert(operand(0), to: type), adding: nil), to: .float32)
+            return addend.map { add(y, $0) } ?? y
         }
     }
 }
