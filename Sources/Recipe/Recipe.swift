@@ -127,13 +127,15 @@ package struct Recipe {
 
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
-        if run.network.isForeign { try fitToTeacher(examples, sample.observables) }
+        let cost = run.network.isForeign ? try fitToTeacher(examples, sample.observables) : nil
         pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.startSeconds += monotonicSeconds() - start + surveySeconds
         draft.set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
             Sizes.setLengths(
                 &$0, pace, exampleCount: count, mostInMemory: mostJudged, budget, isGiven: givenKeys.contains)
         }
+        try cost?.check(
+            planned: run, secondsPerUpdate: pace.seconds(of: .distil, run) / Double(max(1, run.distil.studentUpdates)))
         pace.data.evaluated = run.kind.evaluatedCount(of: examples)
         draft.notes += summary(survey, weightCount: weightCount)
     }
@@ -255,15 +257,19 @@ package struct Recipe {
     }
 
     /// Times a call of somebody else's teacher, and chooses the batch and the sampler that the minutes allow. Throws if they are too few.
-    private mutating func fitToTeacher(_ examples: any ExampleSource, _ observables: any ExampleObservables) throws {
+    ///
+    /// Returns the cost, if the minutes decide the student's updates.
+    private mutating func fitToTeacher(_ examples: any ExampleSource, _ observables: any ExampleObservables) throws
+        -> TeacherCost?
+    {
         // A device is far faster than the processor that is timed here.
-        guard run.launch.deviceChoice.isOwnKernels else { return }
+        guard run.launch.deviceChoice.isOwnKernels else { return nil }
         // The draft has the path as it was typed, which may be that of a folder.
         var opened = run
         if !run.teacher.isONNX { try opened.readNamedFiles(continuesRun: false) }
         let seconds = try ThreadedTeacher(opened).secondsPerCall(batch: run.distil.batch / run.distil.microbatches)
-        if !givenKeys.contains("distil.studentUpdates") {
-            let cost = TeacherCost(secondsPerCall: seconds)
+        let cost = givenKeys.contains("distil.studentUpdates") ? nil : TeacherCost(secondsPerCall: seconds)
+        if let cost {
             draft.set("smaller, so that the student of a costly teacher gets enough updates") { [budget] in
                 $0.distil.batch = cost.batch(of: $0, seconds: budget.seconds)
             }
@@ -273,11 +279,12 @@ package struct Recipe {
             givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"]),
             let choice = SamplerChoice(
                 run, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
-        else { return }
+        else { return cost }
         let best = try choice.best(for: examples, observables)
         draft.set("with it, the teacher's samples were nearest to the data") {
             ($0.teacher.sampler, $0.evaluate.teacherHeunSteps) = best
         }
+        return cost
     }
 
     // MARK: - Text

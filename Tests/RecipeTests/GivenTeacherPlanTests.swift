@@ -14,13 +14,30 @@ struct GivenTeacherPlanTests {
         return run.distil.batch
     }
 
-    @Test("Too few minutes are refused with minutes that are accepted", arguments: [0.2, 1, 30])
+    private func minutes(in error: CommandFailure) throws -> Double {
+        try #require("\(error)".split(separator: " ").drop { $0 != "--minutes" }.compactMap { Double($0) }.first)
+    }
+
+    @Test("Too few minutes are refused with minutes that are accepted", arguments: [0.05, 0.2, 1, 30])
     func namedMinutes(callSeconds: Double) throws {
         let error = try #require(throws: CommandFailure.self) { try batch(callSeconds: callSeconds, minutes: 5) }
-        let minutes = try #require(
-            "\(error)".split(separator: " ").drop { $0 != "--minutes" }.compactMap { Double($0) }.first)
+        let minutes = try minutes(in: error)
         #expect(try batch(callSeconds: callSeconds, minutes: minutes) == 8)
         #expect(try batch(callSeconds: callSeconds, minutes: 2 * minutes) == 16)
+    }
+
+    @Test("A plan with too few updates is refused, with minutes that allow for their timing")
+    func slowUpdates() throws {
+        var run = RunConfiguration(name: "")
+        (run.launch.ranks, run.distil.batch, run.distil.microbatches) = (2, 8, 4)
+        let cost = TeacherCost(secondsPerCall: 0.05)
+        try cost.check(run, seconds: 900)
+        run.distil.studentUpdates = 6
+        let error = try #require(throws: CommandFailure.self) { try cost.check(planned: run, secondsPerUpdate: 20) }
+        // 300 such updates take 100 minutes.
+        #expect((100...200).contains(try minutes(in: error)))
+        run.distil.studentUpdates = 120
+        try cost.check(planned: run, secondsPerUpdate: 20)
     }
 
     @Test("A cheap teacher may be tried for any time")
