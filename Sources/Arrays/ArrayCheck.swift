@@ -10,12 +10,12 @@ extension ArrayKind {
     package func notes(on source: any ExampleSource) throws -> [String] {
         guard let arrays = source.arrayData else { return [] }
         // A fault in them must not wait for the evaluation.
-        _ = try GivenSamples(self, ArrayExamples(arrays: arrays))
+        let doubt = try GivenSamples(self, ArrayExamples(arrays: arrays))?.doubt(beside: arrays)
         var bounds = ArrayBounds(arrays)
         let indices = slices(of: arrays, mostNumbers: 1 << 21)
         try arrays.forEachRow(indices) { bounds.add($1) }
         return [bounds.text + (indices.count < arrays.count ? " (in a sample)" : "")] + arrays.doubts + bounds.doubts
-            + [try noteOnFigures(of: source)].compactMap(\.self)
+            + [try noteOnFigures(of: source), doubt].compactMap(\.self)
     }
 
     package func findings(on examples: any ExampleSource) -> [Finding] {

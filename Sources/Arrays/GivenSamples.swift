@@ -49,6 +49,30 @@ struct GivenSamples {
 
     func hasPartner(_ example: Int) -> Bool { partners[example] != nil }
 
+    /// Says so if the samples seem to be on another scale than the data, as pictures from 0 to 1 beside those from -1 to 1.
+    func doubt(beside data: ArrayData) throws -> String? {
+        let examples = Array(
+            partners.keys.sorted().prefix(max(Trial.fewestExamples, (1 << 20) / arrays.sizes.reduce(1, *))))
+        let (real, drawn) = (try data.rows(examples), try arrays.rows(examples.compactMap { partners[$0] }))
+        let (own, theirs) = (Self.scale(of: real, data.entryMask), Self.scale(of: drawn, data.entryMask))
+        let (smaller, larger) = (min(own.deviation, theirs.deviation), max(own.deviation, theirs.deviation))
+        guard larger > 1.8 * smaller || abs(own.mean - theirs.mean) > larger else { return nil }
+        func text(_ scale: (mean: Double, deviation: Double)) -> String {
+            "\(NumberText.figure(scale.mean)) ± \(NumberText.figure(scale.deviation))"
+        }
+        return
+            "teacher.samples has numbers of \(text(theirs)), and the data of \(text(own)); give both on the same scale"
+    }
+
+    private static func scale(of rows: [ArrayData.Row], _ mask: EntryMask?) -> (mean: Double, deviation: Double) {
+        let numbers = rows.flatMap { row in
+            row.values.indices.filter { mask?.isDrawn($0, row.conditions) ?? true }.map { row.values[$0] }
+        }
+        let count = Double(max(1, numbers.count))
+        let mean = numbers.reduce(0, +) / count
+        return (mean, (numbers.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / count).squareRoot())
+    }
+
     /// `[N, 1, 1, numbers]`, for examples that have partners.
     func samples(for examples: [Int]) throws -> Tensor {
         try ArrayExamples(arrays: arrays).examples(examples.compactMap { partners[$0] }).batch.images

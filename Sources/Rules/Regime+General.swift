@@ -79,7 +79,7 @@ extension Choices {
     }
 
     /// An error in predicted noise enters the image times sigma.
-    private var highestStart: Double { min(draft.network.prediction == .epsilon ? 5 : 80, knownSigmas.upperBound) }
+    private var highestStart: Double { min(draft.network.prediction.magnifiesErrors ? 5 : 80, knownSigmas.upperBound) }
     private var knownSigmas: ClosedRange<Double> { draft.network.noiseSchedule.range }
 
     fileprivate var lowestSigma: Double { Self.lowestDeviations * deviation }

@@ -22,8 +22,11 @@ struct TeacherConventionRunTests {
         "network.noiseSchedule=karras", "network.guidedTimes=[-1, 0.5]",
     ]
 
-    /// The examples lie near 100, and have `filler` in their gaps. The mask has `flag` elsewhere; 0 inverts it.
-    private func write(_ name: String = "data", filler: Float = .nan, flag: Float = 1, count: Int = 60) throws {
+    /// The examples have `filler` in their gaps. The mask has `flag` elsewhere; 0 inverts it.
+    private func write(
+        _ name: String = "data", filler: Float = .nan, flag: Float = 1, count: Int = 60, middle: Float = 100,
+        amplitude: Float = 1
+    ) throws {
         try DurableFolder.create(files.folder)
         func entries(_ value: @escaping (_ isDrawn: Bool, _ number: Float) -> Float) -> (Range<Int>) -> [Float] {
             { rows in (7 * rows.lowerBound..<7 * rows.upperBound).map { value($0 % 3 > 0, sin(Float($0))) } }
@@ -31,7 +34,8 @@ struct TeacherConventionRunTests {
         try writeArrays(
             to: "\(files.folder)/\(name).npz",
             [
-                ("x", [count, 7], entries { $0 ? 100 + $1 : filler }), ("kind", [count], { $0.map { Float($0 % 2) } }),
+                ("x", [count, 7], entries { $0 ? middle + amplitude * $1 : filler }),
+                ("kind", [count], { $0.map { Float($0 % 2) } }),
                 ("known", [count, 3], { $0.flatMap { [Float($0) / 60, 0, 1] } }),
                 ("gaps", [count, 7], entries { isDrawn, _ in isDrawn ? flag : flag == 0 ? 1 : 0 }),
                 ("rest", [count, 7], entries { $0 ? 0 : 9 * $1 }),
@@ -103,7 +107,19 @@ struct TeacherConventionRunTests {
         let distances = ["teacher", "student"].compactMap { (verdict?[$0] as? [String: Any])?["distance"] as? Double }
         // These samples are the data themselves, and the network is untrained.
         #expect(abs(distances[0]) < 1e-3 && distances[1] > 1, "\(distances)")
-        #expect(try String(contentsOfFile: run.layout.report, encoding: .utf8).contains("samples that you gave"))
+        // So the student is as far from them as from the data.
+        #expect((verdict?["against_guided_teacher"] as? [String: Any])?["distance"] as? Double == distances[1])
+        let report = try String(contentsOfFile: run.layout.report, encoding: .utf8)
+        #expect(report.contains("samples that you gave") && report.contains("its guided teacher"))
+    }
+
+    @Test("Given samples on another scale get a note", arguments: [(1, 100), (2, 100), (1, 102)] as [(Float, Float)])
+    func scaleOfSamples(amplitude: Float, middle: Float) throws {
+        try write()
+        try write("samples", middle: middle, amplitude: amplitude)
+        let kind = try configuration(files, ["teacher.samples=\(files.folder)/samples.npz"]).kind
+        let notes = try kind.notes(on: kind.open())
+        #expect(notes.contains { $0.contains("same scale") } == ((amplitude, middle) != (1, 100)))
     }
 
     @Test("A teacher draws data for its run, whose report says so")
@@ -115,6 +131,10 @@ struct TeacherConventionRunTests {
         #expect(
             Set(rows.map(\.values)).count == 120
                 && Dictionary(grouping: rows, by: \.conditions).allSatisfy { $1.count == 2 })
+        try writeArrays(to: files.folder + "/kinds.npz", [("kind", [2], { $0.map(Float.init) })])
+        #expect {
+            try DrawnData(configuration(run), conditionsIn: files.folder + "/kinds.npz")
+        } throws: { "\($0)".contains("lacks the condition `known`") }
         _ = try runAllStages(configuration(run, ["data.source=\(path)", "data.fromTeacher=true"]))
         #expect(try String(contentsOfFile: run.layout.report, encoding: .utf8).contains("had no real data"))
     }

@@ -39,7 +39,15 @@ package struct DrawnData {
                     ? "the teacher reads \(names.listed()); give a file with these arrays in --conditions"
                     : "the teacher has no conditions; leave --conditions out")
         }
-        conditions = try path.map { try ArrayData(path: $0, values: ArrayFile.isNPY($0) ? [] : names, conditions: []) }
+        do {
+            conditions = try path.map {
+                try ArrayData(path: $0, values: ArrayFile.isNPY($0) ? [] : names, conditions: [])
+            }
+        } catch DatasetError.noArray(let path, let wanted, let found) {
+            throw CommandFailure(
+                .badData,
+                "\(path) lacks the condition `\(wanted)`; it has: \(found); name the right ones in data.conditions")
+        }
         run.network.graph = graph
         PlainArrayKind.setNetwork(of: &run, sizes: [graph.noisy.width], numberCount: 0)
         run.network.imageChannels = graph.noisy.width

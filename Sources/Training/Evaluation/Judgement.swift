@@ -25,6 +25,8 @@ package struct Judgement: Codable, Sendable, Equatable {
     package let copies: Copies?
     /// The student, and then the teacher with more and more calls. All are judged alike, on fewer examples.
     package let comparison: [Generator]
+    /// The student's samples against those of a guided teacher, which real data cannot stand for.
+    package var againstGuidedTeacher: Verdict?
 
     /// Takes over the findings of certificates on `count` examples, which then follow the verdicts.
     package mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int)
@@ -57,7 +59,7 @@ extension Judgement {
                 (samplesAreGiven, "The verdict on the teacher is about the samples that you gave."),
                 (
                     isGuided && !dataAreSamples,
-                    "Guidance makes samples more typical than the data, so compare the student with its teacher."
+                    "Guidance makes samples more typical than the data, and so less like them."
                 ),
             ].filter(\.0).map(\.1)
         }
@@ -95,9 +97,14 @@ extension Judgement {
         }
         table.append(["distance"] + verdicts.map { NumberText.share($0.distance) })
         table.append(["coverage"] + verdicts.map { NumberText.share($0.coverage) })
+        let guidance = againstGuidedTeacher.map {
+            "Between the student and its guided teacher, the strongest classifier has an AUC of \(NumberText.share($0.auc)), "
+                + "where 0.5 means that it finds no difference."
+        }
         return .init(
             title: "Are the samples like the data?",
-            sentences: caveats + [student.text(on: noun.plural)] + (copies.map { [$0.finding(on: "student")] } ?? []),
+            sentences: caveats
+                + [guidance, student.text(on: noun.plural), copies?.finding(on: "student")].compactMap(\.self),
             items: student.differences, table: table,
             note:
                 "The classifiers had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "

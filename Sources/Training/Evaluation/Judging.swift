@@ -103,6 +103,14 @@ package final class Judging {
         }
         let compared = rivals.enumerated().map { turn, rival in ranks.test(3 + turn) { verdict(trial(rival.1, short)) }
         }
+        let isGuided = configuration.evaluate.teacherGuidance > 1 && configuration.distil.teacherGuidance > 1
+        let guided = ranks.test(3 + rivals.count) {
+            isGuided
+                ? verdict(
+                    Trial(data.examiner, real: order(teacher), samples: order(student), testedCount: order.tested.count)
+                )
+                : nil
+        }
         return try Judgement(
             student: whole[0].get().adding(differences: copies?.student.differences ?? []),
             teacher: whole[1].get().adding(differences: copies?.teacher.differences ?? []), otherData: whole[2].get(),
@@ -111,7 +119,7 @@ package final class Judging {
                 try .init(
                     role: $0.role, networkCalls: $0.networkCalls, verdict: $1.get(),
                     secondsPerExample: $0.secondsPerExample + decodingSeconds)
-            })
+            }, againstGuidedTeacher: guided.get())
     }
 
     /// The teacher's samples with the sampler whose first ones are nearest to the data. Nil if they are not finite, which so few

@@ -32,10 +32,16 @@ def as_array(values: Data, name: str) -> Array:
         raise Error(f"{name}: NumPy cannot read a {type(values).__name__}; give an array or a tensor") from failure
     if np.ma.isMaskedArray(array):
         return array
-    if array.dtype == object and all(isinstance(x, (numbers.Real, np.ndarray, list)) for x in array.flat):
+    if array.dtype == object and all(map(_may_hold_numbers, array.flat)):
         is_nested = array.size > 0 and not isinstance(array.flat[0], numbers.Real)
         return as_array(array.tolist(), name) if is_nested else np.array(array.tolist())
     return np.asarray(array, np.float32 if array.dtype.name == "bfloat16" else None)
+
+
+def _may_hold_numbers(element: object) -> bool:
+    if isinstance(element, np.ndarray):
+        return element.ndim > 0 or element.dtype != object
+    return isinstance(element, (numbers.Real, list))
 
 
 def plain(values: Data, name: str) -> Array:

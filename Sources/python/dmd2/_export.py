@@ -36,16 +36,20 @@ def export(model: Module, path: PathName, data: Data, *conditions: Data, **named
         model: A module that is called as `model(noisy, time, *conditions)`.
         path: The file to write. Its weights go into a second file, whose name ends in `.data`.
         data: A few examples, which give the sizes of the input.
-        conditions: Their conditions, in the order of the model's arguments.
+        conditions: Their conditions, in the order of the model's arguments, or one dictionary with their names.
         named: Conditions by the names of the model's arguments. A single number, text, truth value or `None` is the
             same in each call, and does not become an input of the file. `unconditional=` stores an array that stands
             for no condition, as in `distil`.
     """
     check_module(model)
     signature = Signature(model)
+    if len(conditions) == 1 and isinstance(only := conditions[0], Mapping):
+        conditions, named = (), {**only, **named}
     none = None if "unconditional" in signature.named else named.pop("unconditional", None)
     if hasattr(data, "shape"):
         data = data[:TRIAL_COUNT].to_numpy() if hasattr(data, "columns") else data[:TRIAL_COUNT]
+    if any(isinstance(part, Mapping) for part in conditions):
+        raise Error("give the conditions in one dictionary, or as arrays in the order of the model's arguments")
     parts = [part if hasattr(part, "ndim") else np.asarray(part) for part in conditions]
     arguments = signature.order(list(named))[2:]
     examples = read_examples(data, named_conditions(parts, arguments) | named or None, arguments, has_model=True)
