@@ -96,10 +96,7 @@ package struct DistillationDraws {
         }
         let judged = 0...configuration.ganMaxIndex - 1
         let (matches, usesGAN) = (configuration.matchingWeight > 0, configuration.usesGAN)
-        let call = Self.call(
-            among: configuration.trainedCallRange, microbatch: firstSample / count,
-            start: RandomStream(seed: seed, purpose: .studentCall)
-                .integer(in: 0...configuration.trainedCallRange.count - 1, step: step, sample: 0))
+        let call = configuration.trainedCall(ofMicrobatch: firstSample / count, step: step, seed: seed)
         let compared = configuration.matchingIndices(call: call, schedule)
         func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
             guard configuration.levelShift != 1 else { return draw(index, noisePurpose, compared, count: matchedCount) }
@@ -157,6 +154,14 @@ package struct DistillationDraws {
     package static func call(among calls: Range<Int>, microbatch: Int, start: Int) -> Int {
         let place = (start + microbatch) % calls.count
         return place.isMultiple(of: 2) ? calls.lowerBound + place / 2 : calls.upperBound - 1 - place / 2
+    }
+}
+
+extension DistillationConfiguration {
+    package func trainedCall(ofMicrobatch microbatch: Int, step: Int, seed: UInt64) -> Int {
+        let start = RandomStream(seed: seed, purpose: .studentCall)
+            .integer(in: 0...trainedCallRange.count - 1, step: step, sample: 0)
+        return DistillationDraws.call(among: trainedCallRange, microbatch: microbatch, start: start)
     }
 }
 

@@ -236,8 +236,16 @@ package final class DistillationStage: TrainingStage {
                 (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
             }
         for metric in observed { metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real) }
+        metrics[StudentMetric.contrast.rawValue]? *= contrastWeight(ofCall: call, step: turn.step)
         for loss in shares.losses { metrics[loss.normName] = result.norms[loss] ?? 0 }
         return metrics
+    }
+
+    /// With these weights, the mean over the microbatches is that of the step's latest call. The dull images of earlier calls would
+    /// hide that finished ones are too harsh.
+    private func contrastWeight(ofCall call: Int, step: Int) -> Float {
+        let calls = (0..<microbatches).map { configuration.trainedCall(ofMicrobatch: $0, step: step, seed: seed) }
+        return call == calls.max() ? Float(microbatches) / Float(calls.count { $0 == call }) : 0
     }
 
     private func trainCritic(_ turn: Turn, images: Tensor, gradient: Tensor) -> [String: Float] {
