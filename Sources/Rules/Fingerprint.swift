@@ -42,18 +42,12 @@ package struct Fingerprint: Sendable, Encodable {
     package init(of sample: [[Float]], _ kind: any DataKind, weightCount: Int, findsShades: Bool = true) {
         let run = kind.configuration
         var network = run.network
-        if findsShades, run.distil.readsResNet, !run.teacher.isGiven, kind.valuesAreBounded, kind.isPrepared,
-            network.exampleShape.channelCount == 1
-        {
-            network.shades = Self.maskedShades(in: sample)
-        }
+        if findsShades, kind.gainsFromShades { network.shades = Self.maskedShades(in: sample) }
         let sample = network.learntShades.map { shades in sample.map { $0.map(shades.number) } } ?? sample
         self.init(Spectrum(of: sample), weightCount: weightCount)
         shades = network.shades.isEmpty ? nil : network.shades
         (teacherIsGiven, arePixels) = (run.teacher.isGiven, kind.valuesAreBounded)
-        if run.distil.readsResNet, !teacherIsGiven, run.data.whitening == 0, run.data.autoencoder.isEmpty,
-            run.network.canHaveSpectrum
-        {
+        if run.gainsFromSpectrum {
             waveSizes = Wave.spectrum(of: sample, run.network.exampleShape, bands: Self.spectrumBands)
         }
         // Latents do not exist before the run, and their pictures say nothing about them.

@@ -62,6 +62,24 @@ extension Regime {
     ]
 }
 
+extension RunConfiguration {
+    /// Only a teacher that is yet to be trained can be given shades, a spectrum or clusters.
+    fileprivate var trainsTeacherForResNet: Bool { distil.readsResNet && !teacher.isGiven }
+
+    /// A whitening does the same, and the spectrum of pictures says nothing about their latents.
+    var gainsFromSpectrum: Bool {
+        trainsTeacherForResNet && data.whitening == 0 && data.autoencoder.isEmpty && network.canHaveSpectrum
+    }
+}
+
+extension DataKind {
+    /// True for grey picture files. The transform of an array closes the gap beside a mask by itself.
+    var gainsFromShades: Bool {
+        configuration.trainsTeacherForResNet && valuesAreBounded && isPrepared
+            && configuration.network.exampleShape.channelCount == 1
+    }
+}
+
 extension Choices {
     /// The share of the features for networks up to this size.
     fileprivate static let mostFeatureShare = 100.0, usualWeightsBesideResNet = 1e6
@@ -104,7 +122,7 @@ extension Draft {
     /// Gives clusters to a network that is yet to learn `count` pictures without conditions. Whitened pictures gain nothing from them.
     package mutating func useClusters(count: Int) {
         let most = min(NetworkConfiguration.mostClusters, count / Self.fewestInCluster)
-        guard run.distil.readsResNet, !run.teacher.isGiven, run.data.whitening == 0, run.network.canHaveClusters,
+        guard run.trainsTeacherForResNet, run.data.whitening == 0, run.network.canHaveClusters,
             most >= Self.fewestClusters
         else { return }
         set("clusters keep rare kinds of picture, and prevent mixtures") {

@@ -108,9 +108,9 @@ extension Wave {
     /// A column without waves repeats the one before.
     package static func spectrum(of examples: [[Float]], _ shape: ExampleShape, bands: Int) -> [[Double]] {
         var squares = [[[Double]]](repeating: Array(repeating: [], count: bands), count: shape.channelCount)
-        for wave in strongest(shape.count, in: examples, sizes: shape.sizes) {
+        for wave in all(in: examples, sizes: shape.sizes) {
             let band = Int((fineness(of: wave.frequencies, in: shape) * Double(bands - 1)).rounded())
-            squares[colour(of: wave.frequencies, in: shape)][band].append(pow(wave.mean, 2) + pow(wave.deviation, 2))
+            squares[colour(of: wave.frequencies, in: shape)][band].append(wave.meanSquare)
         }
         return squares.map { row in
             row.reduce(into: [Double]()) { sizes, own in

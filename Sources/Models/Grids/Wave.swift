@@ -20,8 +20,15 @@ package struct Wave: Sendable, Equatable, Codable {
 
     /// Those with the largest mean square, in that order, among the frequencies below `count`.
     package static func strongest(_ count: Int, in examples: [[Float]], sizes: [Int]) -> [Wave] {
-        let bases = sizes.map { size in (0..<min(size, count)).flatMap { cosine($0, size: size) } }
-        let frequencies = Self.frequencies(below: sizes.map { min($0, count) })
+        Array(all(below: count, in: examples, sizes: sizes).sorted { $0.meanSquare > $1.meanSquare }.prefix(count))
+    }
+
+    var meanSquare: Double { mean * mean + deviation * deviation }
+
+    /// Those whose frequencies are all below the limit.
+    static func all(below limit: Int = .max, in examples: [[Float]], sizes: [Int]) -> [Wave] {
+        let bases = sizes.map { size in (0..<min(size, limit)).flatMap { cosine($0, size: size) } }
+        let frequencies = Self.frequencies(below: sizes.map { min($0, limit) })
         var moments = frequencies.map { _ in (mean: 0.0, square: 0.0) }
         for example in examples {
             // Each round transforms the first axis, and makes it the last.
@@ -38,7 +45,7 @@ package struct Wave: Sendable, Equatable, Codable {
                 moments[place].square += value * value / Double(examples.count)
             }
         }
-        return zip(frequencies, moments).sorted { $0.1.square > $1.1.square }.prefix(count).map {
+        return zip(frequencies, moments).map {
             Wave(frequencies: $0, mean: $1.mean, deviation: max(0, $1.square - $1.mean * $1.mean).squareRoot())
         }
     }
