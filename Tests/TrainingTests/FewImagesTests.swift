@@ -1,4 +1,6 @@
+import DMDApplications
 import DMDDatasets
+import DMDDiffusion
 import DMDFiles
 import DMDModels
 import DMDRuns
@@ -18,6 +20,15 @@ struct FewImagesTests {
         configuration.network.classes = min(3, images)
         configuration.evaluate.everyStudentUpdates = 1
         return configuration
+    }
+
+    @Test("A sheet has a row for each class, or four rows without classes", arguments: [(1, 4), (3, 3)])
+    func sheetRows(classes: Int, rowCount: Int) throws {
+        let (run, files) = (TemporaryRun(), TemporaryRun())
+        let kind = try Self.configuration(run, files, images: classes).kind
+        let sheet = try #require(try kind.sampleSheet(of: kind.open()))
+        #expect(sheet.rowCount == rowCount && sheet.rows == (0..<10 * rowCount).map { $0 / 10 })
+        #expect(Set(sheet.condition.labels) == Set(0..<classes))
     }
 
     @Test(

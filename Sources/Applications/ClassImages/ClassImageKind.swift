@@ -28,15 +28,20 @@ package struct ClassImageKind: PictureKind {
 
     package let hasClassifier = true
     private static let sheetColumns = 10
+    private var shownPerClass: Int { (configuration.network.classes == 1 ? 4 : 1) * Self.sheetColumns }
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? {
+        sheet(labels: (0..<configuration.network.classes * shownPerClass).map { $0 / shownPerClass })
+    }
+
+    private func sheet(labels: [Int]) -> SampleSheet {
         let (classes, columns) = (configuration.network.classes, Self.sheetColumns)
-        return SampleSheet(
-            labels: (0..<classes * columns).map { $0 / columns }, rowCount: classes, columns: columns)
+        return classes == 1
+            ? SampleSheet(count: labels.count, columns: columns)
+            : SampleSheet(labels: labels, rowCount: classes, columns: columns)
     }
 
     package func notes(on source: any ExampleSource) throws -> [String] {
-        let hasOneClass = source.survey != nil && configuration.network.classes == 1
         let (evaluate, pretrained) = (configuration.evaluate, try PretrainedJudge(configuration))
         return try pictureNotes(on: source)
             + [
@@ -52,12 +57,11 @@ package struct ClassImageKind: PictureKind {
                         : pretrained?.omission(
                             real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages")),
             ].compactMap(\.self)
-            + (hasOneClass ? [Self.noteOnOneClass] : [])
     }
 
     private static let noteOnOneClass =
-        "there is a single class, so the classifier of the evaluation learns nothing: look at the pictures or "
-        + "set evaluate.features, and do not trust the Fréchet distance"
+        "the pictures have no classes, so the Fréchet distance of the run's own classifier means little; go by the "
+        + "pictures, and by the verdict and its distance"
 
     package func findings(on source: any ExampleSource) -> [Finding] {
         let (real, drawn) = (source.count, configuration.evaluate.images)
@@ -145,12 +149,11 @@ package struct ClassImageKind: PictureKind {
     /// The first images of each class, for the report.
     private func dataSheet(_ stage: EvaluationStage) throws -> ReportContents.Grid {
         let labels = stage.images.source.labels
-        let (classes, columns) = (configuration.network.classes, Self.sheetColumns)
-        let examples = (0..<classes).flatMap { label in
-            labels.indices.lazy.filter { labels[$0] == label }.prefix(columns)
+        let examples = (0..<configuration.network.classes).flatMap { label in
+            labels.indices.lazy.filter { labels[$0] == label }.prefix(shownPerClass)
         }
         // A class may have fewer images than the sheet has columns.
-        let sheet = SampleSheet(labels: examples.map { labels[$0] }, rowCount: classes, columns: columns)
+        let sheet = sheet(labels: examples.map { labels[$0] })
         let images = try stage.images.gather(Array(examples)).images
         return try stage.samples.write(raster(of: pictures(of: images), sheet), name: "data", "Data")
     }

@@ -28,14 +28,16 @@ extension PictureKind {
         let size = usual.fitted(to: draft.budget)
         draft.set("as the pictures are, at a size that the time allows") { run in
             (run.network.resolution, run.network.width) = (size.height, size.width == size.height ? 0 : size.width)
+        }
+        draft.set("as the pictures are") { run in
             run.network.imageChannels = pictures.map(\.channels).max() ?? 3
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
         }
         if size != usual, !draft.givenKeys.contains("data.resolution") {
             draft.notes.append(
-                "scales pictures of about \(usual) pixels down to \(size); more minutes or cores, or --set data.resolution "
-                    + "and data.width, give larger ones")
+                "scales pictures of about \(usual) pixels (height x width) down to \(size); more minutes or cores, or "
+                    + "--set data.resolution and data.width, give larger ones")
         }
         return Survey(draft.run.network.exampleShape, count: survey.pictures.count)
     }

@@ -44,7 +44,7 @@ package struct PointKind: DataKind {
     }
 
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? {
-        SampleSheet(labels: [Int](repeating: 0, count: 2000), rowCount: 1, columns: 2000)
+        SampleSheet(count: 2000, columns: 2000)
     }
 
     package func raster(of pictures: Tensor, _ sheet: SampleSheet) -> Raster {

@@ -200,7 +200,7 @@ package final class EvaluationStage {
                 kind.raster(of: student, sheet), name: "student",
                 "Student, \(counted(generators.studentSampler.networkCalls, "network call"))"),
         ]
-        let pair = SampleSheet(labels: [0, 0], rowCount: 1, columns: 2)
+        let pair = SampleSheet(count: 2, columns: 2)
         return try sheets
             + sheet.condition.captions.enumerated().filter { !$0.element.isEmpty }.map { index, caption in
                 let both = [teacher, student].flatMap { $0.samples(index..<index + 1).elements }

@@ -21,6 +21,12 @@ package struct SampleSheet {
         (condition, rows, self.rowCount, self.columns) = (Condition(labels: labels), labels, rowCount, columns)
     }
 
+    /// Samples without classes, row by row.
+    package init(count: Int, columns: Int) {
+        (condition, rows) = (Condition(labels: [Int](repeating: 0, count: count)), (0..<count).map { $0 / columns })
+        (rowCount, self.columns) = ((count + columns - 1) / columns, columns)
+    }
+
     package static let captionColumns = 8
 
     /// Pictures for captions that are spread over all examples.
