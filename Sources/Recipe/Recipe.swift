@@ -128,6 +128,10 @@ package struct Recipe {
         // The run opens and surveys the data again.
         let surveySeconds = monotonicSeconds() - start
         let cost = run.network.isForeign ? try fitToTeacher(examples, sample.observables) : nil
+        // Timing a large teacher's imitation takes long, so one that gets no time goes now.
+        if !givenKeys.contains("imitate.steps"), Regime(of: run.kind).imitationShare(run) == 0 {
+            draft.run.imitate.steps = 0
+        }
         pace = try timing(run, sample, min(5, budget.seconds / 400))
         pace.startSeconds += monotonicSeconds() - start + surveySeconds
         draft.set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
@@ -301,7 +305,7 @@ package struct Recipe {
                 + counted(shape.channelCount, "channel")
         let steps: [(RunStage, Int)] = [
             (.teacher, run.teacher.steps), (.classifier, run.classifier.steps), (.imitate, run.imitate.steps),
-            (.distil, run.distil.studentUpdates),
+            (.distil, run.distil.steps),
         ]
         func duration(_ stage: RunStage) -> String { NumberText.duration(seconds: pace.seconds(of: stage, run)) }
         let lengths = steps.filter { pace.seconds(of: $0, steps: $1, run) > 0 }.map {
