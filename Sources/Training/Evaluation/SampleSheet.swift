@@ -21,19 +21,23 @@ package struct SampleSheet {
         (condition, rows, self.rowCount, self.columns) = (Condition(labels: labels), labels, rowCount, columns)
     }
 
-    /// Samples without classes, row by row.
+    /// Samples for these conditions, row by row.
+    private init(_ condition: Condition, columns: Int) {
+        (self.condition, rows) = (condition, (0..<condition.count).map { $0 / columns })
+        (rowCount, self.columns) = ((condition.count + columns - 1) / columns, columns)
+    }
+
+    /// Samples without classes.
     package init(count: Int, columns: Int) {
-        (condition, rows) = (Condition(labels: [Int](repeating: 0, count: count)), (0..<count).map { $0 / columns })
-        (rowCount, self.columns) = ((count + columns - 1) / columns, columns)
+        self.init(Condition(labels: [Int](repeating: 0, count: count)), columns: columns)
     }
 
     package static let captionColumns = 8
 
     /// Pictures for captions that are spread over all examples.
     package init(captionsOf examples: any ExampleSource, rowCount: Int, columns: Int) throws(DatasetError) {
-        rows = (0..<rowCount * columns).map { $0 / columns }
-        (self.rowCount, self.columns) = (rowCount, columns)
-        condition = try examples.examples((0..<examples.count).spread(count: rows.count)).batch.condition
+        let chosen = (0..<examples.count).spread(count: rowCount * columns)
+        self.init(try examples.examples(chosen).batch.condition, columns: columns)
     }
 }
 
