@@ -40,6 +40,13 @@ extension Regime {
         }
     }
 
+    /// Observables take the grain of a large teacher's student for detail. They also describe entries by their places, and a padded
+    /// set is stored in an order that a network for sets cannot draw.
+    private static func shareOfObservables(_ key: KeyPath<RunConfiguration, Double>, _ choices: Choices) -> Double {
+        let usual = choices.draft.withPresets[keyPath: key]
+        return choices.draft.data.mask.isEmpty ? between(small: usual, large: 0, choices.waves) : 0
+    }
+
     /// Somebody else's network sees data that are not whitened. Matching is then slow to find their fine structure, so a student of
     /// one call learns that by imitation.
     ///
@@ -116,11 +123,12 @@ extension Regime {
             $0.hasOneCall ? Int(between(small: 6, large: 4, $0.waves).rounded()) : nil
         },
 
-        Rule(\.distil.observableShare, "summary statistics would take grain for detail, or guidance for a fault") {
-            let usual = $0.draft.withPresets.distil.observableShare
-            return $0[\.distil.keepsGuidance] ? 0 : between(small: usual, large: 0, $0.waves)
+        Rule(\.distil.observableShare, "summary statistics mislead beside a mask, guidance or a large teacher") {
+            $0[\.distil.keepsGuidance] ? 0 : shareOfObservables(\.distil.observableShare, $0)
         },
-        withWaves(\.distil.coverageShare, "summary statistics would take grain for detail") { _ in 0 },
+        Rule(\.distil.coverageShare, "summary statistics mislead beside a mask or a large teacher") {
+            shareOfObservables(\.distil.coverageShare, $0)
+        },
         // With several calls, matching soon reaches the teacher.
         withWaves(\.distil.ganShare, "the teacher leads with one call, the discriminator with more") {
             $0.hasOneCall ? 0.3 : 1.5

@@ -189,6 +189,15 @@ struct RulesTests {
         #expect(choices[\.distil.observableShare] == (leavesData ? 0 : 3))
     }
 
+    @Test("A mask turns the observables off beside a given teacher", arguments: [true, false])
+    func mask(hasMask: Bool) {
+        var run = draft(.onnx)
+        run.data.mask = hasMask ? "present" : ""
+        let choices = Choices(for: run, fingerprint())
+        let shares = [choices[\.distil.observableShare], choices[\.distil.coverageShare]]
+        #expect(shares == (hasMask ? [0, 0] : [3, 1]))
+    }
+
     @Test("The user's trained calls decide the noise levels, and the user's levels the trained calls")
     func givenCalls() {
         func chosen(_ key: String, calls: Int = 4, _ change: (inout DistillationConfiguration) -> Void)

@@ -244,6 +244,7 @@ package final class DistillationStage: TrainingStage {
     /// With these weights, the mean over the microbatches is that of the step's latest call. The dull images of earlier calls would
     /// hide that finished ones are too harsh.
     private func contrastWeight(ofCall call: Int, step: Int) -> Float {
+        guard configuration.studentSigmas.count > 1 else { return 1 }
         let calls = (0..<microbatches).map { configuration.trainedCall(ofMicrobatch: $0, step: step, seed: seed) }
         return call == calls.max() ? Float(microbatches) / Float(calls.count { $0 == call }) : 0
     }
