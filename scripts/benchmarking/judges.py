@@ -52,9 +52,9 @@ def panel(kind: Kind, training: Examples) -> list[Judge]:
 
 def frechet_distance(first: np.ndarray, second: np.ndarray) -> float:
     """|m1 - m2|² + tr(C1 + C2 - 2 √(C1 C2)). With C1 = AᵀA and C2 = BᵀB, tr √(C1 C2) is the nuclear norm of ABᵀ."""
-    a, b = ((x.astype("f8") - x.mean(0)) / np.sqrt(len(x) - 1) for x in (first, second))
+    a, b = (np.linalg.qr(x.astype("f8") - x.mean(0), "r") / np.sqrt(len(x) - 1) for x in (first, second))
     squares = sum(np.square(x).sum() for x in (first.mean(0) - second.mean(0), a, b))
-    return float(squares - 2 * np.linalg.norm(a @ b.T, "nuc"))
+    return max(0.0, float(squares - 2 * np.linalg.norm(a @ b.T, "nuc")))
 
 
 def nearest_distance(examples: np.ndarray, training: np.ndarray) -> float:

@@ -6,12 +6,13 @@ from pathlib import Path
 
 import numpy as np
 import torch
+from benchmarking.judges import frechet_distance
 from torch import Tensor, nn
 
 from . import Teacher, use_clone
 
 GUIDANCE, GUIDED_TIMES = 2.0, (0.3, 0.7)
-TRAINING_COUNT = 8000
+TRAINING_COUNT, SAMPLES_EACH = 8000, 5
 
 
 def read_idx(path: Path, header_bytes: int) -> Tensor:
@@ -32,8 +33,9 @@ class Digits(Teacher):
         order = np.random.default_rng(0).permutation(10_000)
         images = read_idx(sources / "t10k-images-idx3-ubyte.gz", 16).view(-1, 1, 28, 28)[order] / 255
         labels = read_idx(sources / "t10k-labels-idx1-ubyte.gz", 8)[order].long()
-        self.data, self.unseen = images.tensor_split([TRAINING_COUNT])
-        self.conditions, self.asked = ({"y": part} for part in labels.tensor_split([TRAINING_COUNT]))
+        asked = torch.arange(TRAINING_COUNT, len(images)).repeat(SAMPLES_EACH)
+        self.data, self.unseen = images[:TRAINING_COUNT], images[asked]
+        self.conditions, self.asked = {"y": labels[:TRAINING_COUNT]}, {"y": labels[asked]}
         self.conventions = {"prediction": "x0", "schedule": "flow time=remaining"}
         self.conventions |= {"guidance": GUIDANCE, "unconditional": -1, "guided_times": GUIDED_TIMES}
 
@@ -58,14 +60,15 @@ class Digits(Teacher):
         return network
 
     def figures(self, samples: Tensor) -> dict[str, float]:
-        """The distance is Fréchet's, from the training digits, in the classifier's last hidden layer."""
+        """The distances are Fréchet's, in the classifier's last hidden layer."""
         images = samples.clamp(0, 1)
-        drawn, real = (self.classifier[:-2](part).double() for part in (images, self.data))
-        first, second = drawn.T.cov(), real.T.cov()
-        overlap = torch.linalg.eigvals(first @ second).sqrt().real.sum()
-        distance = (drawn.mean(0) - real.mean(0)).square().sum() + (first + second).trace() - 2 * overlap
+        drawn, unseen, seen = (self.classifier[:-2](part).numpy() for part in (images, self.unseen, self.data))
         are_right = self.classifier(images).argmax(1) == self.asked["y"]
-        return {"right class, %": 100 * are_right.float().mean().item(), "distance": distance.item()}
+        return {
+            "right class, %": 100 * are_right.float().mean().item(),
+            "distance to unseen digits": frechet_distance(drawn, unseen),
+            "to training digits": frechet_distance(drawn, seen),
+        }
 
     def picture(self, samples: Tensor) -> Tensor:
         return torch.hstack([image for digit in range(10) for image in samples[self.asked["y"] == digit][:3, 0]])
