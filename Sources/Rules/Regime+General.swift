@@ -36,6 +36,9 @@ extension Regime {
 
         Rule(\.evaluate.teacherGuidance, "the guidance that the student learns") { $0.draft.distil.teacherGuidance },
         Rule(\.distil.keepsGuidance, "real data are not guided") { $0.leavesData },
+        Rule(\.distil.matchedGuidanceFraction, "matching would exaggerate the guidance that these data have") {
+            $0.draft.distil.teacherGuidance > 1 && $0.draft.data.fromTeacher && $0.hasOneCall ? 0.5 : nil
+        },
         Rule(\.distil.keepsBest, "the student that is nearest to the data would be the least guided") {
             $0.leavesData && !$0.givenKeys.contains("evaluate.student") ? false : nil
         },

@@ -180,13 +180,16 @@ struct RulesTests {
         #expect(Set(sigmas).count == calls && sigmas.allSatisfy { (0.2...0.999).contains(Float($0)) }, "\(sigmas)")
     }
 
-    @Test("Only guidance beside real data changes the losses", arguments: [(1, false), (2, false), (2, true)])
+    @Test(
+        "Guidance is kept beside real data, and halved in the matching beside guided samples",
+        arguments: [(1, false), (2, false), (2, true)])
     func guidance(scale: Double, dataAreSamples: Bool) {
         var run = draft(.onnx)
         (run.distil.teacherGuidance, run.data.fromTeacher) = (scale, dataAreSamples)
         let (choices, leavesData) = (Choices(for: run, fingerprint()), scale > 1 && !dataAreSamples)
         #expect(choices[\.distil.keepsGuidance] == leavesData && choices[\.evaluate.teacherGuidance] == scale)
         #expect(choices[\.distil.observableShare] == (leavesData ? 0 : 3))
+        #expect(choices[\.distil.matchedGuidanceFraction] == (dataAreSamples ? 0.5 : 1))
     }
 
     @Test("A mask turns the observables off beside a given teacher", arguments: [true, false])

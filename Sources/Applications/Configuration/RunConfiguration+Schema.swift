@@ -409,8 +409,12 @@ extension RunConfiguration: ConfigurationFile {
             before: .matched),
         ConfigurationKey(
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
-            "classifier-free guidance scale of the teacher in the distribution-matching loss; 1 = no guidance",
+            "classifier-free guidance scale of the teacher that the student learns from; 1 = no guidance",
             binding: .stage(.imitate)),
+        ConfigurationKey(
+            "distil.matchedGuidanceFraction", \.distil.matchedGuidanceFraction, .within(0...1),
+            "fraction of that guidance in the distribution-matching loss; the samples that the student imitates have all of it",
+            before: 1),
         ConfigurationKey(
             "distil.keepsGuidance", \.distil.keepsGuidance, .any,
             "true = the losses on real data cannot move a sample along the direction of the teacher's guidance",

@@ -110,8 +110,14 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     package var criticLevels = CriticLevels.matched
 
-    /// Classifier-free guidance scale of the teacher in the distribution-matching loss: uncond + scale (cond - uncond).
+    /// Classifier-free guidance scale of the teacher that the student learns from: uncond + scale (cond - uncond).
     package var teacherGuidance = 1.0
+
+    /// The fraction of that guidance which the distribution-matching loss applies. The teacher's samples always have all of it.
+    package var matchedGuidanceFraction = 1.0
+    package var matchedGuidance: Double {
+        teacherGuidance - (1 - matchedGuidanceFraction) * (teacherGuidance - 1)
+    }
 
     /// Real data are not guided. If this is true, the losses on them cannot move an image along the direction of its guidance.
     package var keepsGuidance = false

@@ -100,7 +100,7 @@ package struct DistillationStep: Sendable {
         self.init(
             CriticNetwork(denoiser, configuration, observables: observables),
             teacher: teacher, studentSigmas: configuration.studentSigmas.map { Float($0) },
-            teacherGuidance: Float(configuration.teacherGuidance),
+            teacherGuidance: Float(configuration.matchedGuidance),
             matchingWeight: Float(configuration.matchingWeight),
             studentGANWeight: Float(configuration.ganWeight.number ?? 1),
             criticGANWeight: Float(configuration.criticGanWeight))

@@ -96,10 +96,12 @@ struct DistillationStepTests {
         }
     }
 
-    @Test("With guidance, the student follows uncond + s (cond - uncond) of the teacher, and the critic has none")
-    func guidance() throws {
+    @Test(
+        "With guidance, the student follows uncond + s (cond - uncond) of the teacher, and the critic has none",
+        arguments: [(3, 1), (9, 0.25)])
+    func guidance(scale: Double, matchedFraction: Double) throws {
         var configuration = TinyNetworks.oneStep
-        configuration.teacherGuidance = 3
+        (configuration.teacherGuidance, configuration.matchedGuidanceFraction) = (scale, matchedFraction)
         let guided = TinyNetworks(configuration)
         let plain = tiny.step.studentGradient(
             tiny.draws, tiny.networks, gradient: zeros(like: tiny.networks.student))

@@ -26,7 +26,7 @@ struct TinyNetworks {
             Denoiser(Self.configuration), calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1)
         step = DistillationStep(
             critic, studentSigmas: configuration.studentSigmas.map { Float($0) },
-            teacherGuidance: Float(configuration.teacherGuidance),
+            teacherGuidance: Float(configuration.matchedGuidance),
             studentGANWeight: Self.studentGANWeight, criticGANWeight: Self.criticGANWeight)
         networks = DistillationStep.Networks(
             teacher: Self.weights(critic.denoiser.layout, seed: 1),
