@@ -9,6 +9,8 @@ from torch import Tensor, nn
 from . import Teacher, auc, ddim_of_epsilon, use_clone
 
 ASKED_COUNT, PART_DEVIATION = 500, 0.5**0.5
+# No row is drawn with it.
+SEED_OF_UNSEEN = 2**40
 # Sigma is 5 here.
 FIRST_FAST_TIME = 79
 
@@ -49,7 +51,7 @@ class Channels(Teacher):
         self.process = DMCE.DiffusionModel(self.model.network, **keys["diff_model_dict"])
         self.process.load_state_dict(torch.load(trained / "train_models/model-425.pt", "cpu")["model"])
         self.data, self.conditions, self.asked = None, {}, {}
-        torch.manual_seed(1)
+        torch.manual_seed(SEED_OF_UNSEEN)
         noise = torch.randn(ASKED_COUNT, *self.process.data_shape)
         self.unseen = torch.cat([self.own_sampler(part) for part in noise.split(self.batch)])
         self.conventions = {"prediction": "epsilon", "schedule": self.process.betas}
