@@ -66,7 +66,8 @@ private struct ArrayBounds {
     mutating func add(_ row: ArrayData.Row) {
         let numbers = row.values + row.conditions
         for (field, places) in places.enumerated() {
-            let (least, most) = (numbers[places].min() ?? 0, numbers[places].max() ?? 0)
+            let own = numbers[places].lazy.filter { !$0.isNaN }
+            guard let least = own.min(), let most = own.max() else { continue }
             ranges[field] =
                 min(least, ranges[field]?.lowerBound ?? least)...max(most, ranges[field]?.upperBound ?? most)
         }
@@ -75,7 +76,9 @@ private struct ArrayBounds {
     /// What an example is, with these numbers.
     var text: String {
         let fields = zip(arrays.valueFields + arrays.conditionFields, ranges).map { field, range in
-            let content = field.words.map { "(\($0.listed(most: 5)))" } ?? NumberText.range(range ?? 0...0)
+            let content =
+                field.words.map { "(\($0.listed(most: 5)))" } ?? field.time?.text(range ?? 0...0)
+                ?? NumberText.range(range ?? 0...0)
             return (name: field.name + (field.width == 1 ? "" : " (\(field.width) numbers)"), content: content)
         }
         let named = fields.map { "\($0.name) \($0.content)" }

@@ -44,9 +44,10 @@ package struct ArrayEvaluation {
             set.rows.map { given.isEmpty ? $0.values : $0.values + $0.conditions }
         }
         let gallery = ArrayGallery(
-            shape: judged.observer.shape, fields: fields.values + given, data: shown(sets.data),
+            shape: judged.observer.shape, fields: fields.values + given,
+            gapMarks: judged.transform.table?.gapMarks ?? [], data: shown(sets.data),
             teacher: shown(sets.teacher), student: shown(sets.student), neighbours: judging.neighbours)
-        let hasCategories = fields.values.count { $0.words != nil } > 1
+        let hasCategories = judged.transform.table == nil && fields.values.count { $0.words != nil } > 1
         try stage.finish(complete(result), verdict: verdict, hasCategories: hasCategories) { report in
             report.grids = try gallery.pictures(stage.samples)
             (report.scatters, report.rows, report.distributions) = (gallery.pairs, gallery.nearestRows, distributions)

@@ -12,6 +12,8 @@ struct ArrayGallery {
     let shape: ExampleShape?
     /// Those of the values. In a table, the conditions follow, but not in the `neighbours`.
     let fields: [Field]
+    /// What stands for a gap in each column of a table.
+    var gapMarks: [Double?] = []
     let data: [[Double]], teacher: [[Double]], student: [[Double]]
     let neighbours: [(sample: [Double], original: [Double])]
 
@@ -68,7 +70,9 @@ struct ArrayGallery {
         guard shape == nil, !neighbours.isEmpty else { return nil }
         let columns = fields.columns.prefix(min(30, neighbours[0].sample.count))
         func cells(_ row: [Double]) -> [String] {
-            zip(columns, row).map { $0.field.words?[Int($1)].onOneLine ?? NumberText.round($1) }
+            columns.indices.map {
+                gapMarks.dropFirst($0).first == row[$0] ? "" : columns[$0].field.text(row[$0]).onOneLine
+            }
         }
         var table = [[""] + columns.map(\.name.onOneLine)]
         for (sample, original) in neighbours.prefix(5) {

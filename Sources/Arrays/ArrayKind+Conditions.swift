@@ -78,8 +78,8 @@ extension ArrayKind {
         let names = wanted.map(\.name)
         let found = try ArrayFile.contents(of: ArrayFile.files(at: path)[0]).arrays
         var hints = TableHints()
-        hints.numeric = wanted.filter { $0.words == nil }.map(\.name).filter(found.contains)
-        hints.categorical = wanted.filter { $0.words != nil }.map(\.name).filter(found.contains)
+        hints.numeric = wanted.filter { $0.words == nil && $0.time == nil }.map(\.name).filter(found.contains)
+        hints.categorical = wanted.filter { $0.words != nil || $0.time != nil }.map(\.name).filter(found.contains)
         do {
             // A structured array has its columns by name, in any order.
             let isPlain = ArrayFile.isNPY(path) && !names.allSatisfy(found.contains)

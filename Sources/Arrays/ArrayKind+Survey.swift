@@ -1,3 +1,4 @@
+import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 package import DMDFiles
@@ -23,6 +24,7 @@ extension ArrayKind {
         try readFiles(into: &draft.run)
         let (network, hasCurves) = (draft.run.network, !draft.run.data.transform.dividesEnergy)
         draft.run.network.readsMaps = network.hasMapConditions && [nil, .grid].contains(draft.givenType) && hasCurves
+        if let rows = try surveyTable(&draft) { return rows }
         let (shape, examples) = (network.exampleShape, try Self(draft.run).open())
         if hasCurves, !draft.run.teacher.isGiven, network.mask == nil {
             let some = (0..<examples.count).spread(atMost: min(100, max(8, (1 << 20) / shape.count)))
@@ -40,6 +42,26 @@ extension ArrayKind {
             }
         }
         return Survey(shape, count: examples.count)
+    }
+
+    /// Nil if the examples are no rows, or if other keys need a curve for each of their numbers.
+    private static func surveyTable(_ draft: inout Draft) throws -> Survey? {
+        let (run, columnCount) = (draft.run, draft.run.network.imageChannels)
+        guard let arrays = try Self(run).open().arrayData, arrays.sizes.count <= 1 else { return nil }
+        let isRow = run.network.exampleShape.gridSizes.isEmpty || arrays.valueFields.count == columnCount
+        let isFree =
+            [nil, .mlp].contains(draft.givenType) && run.network.prediction == .edm && run.data.mask.isEmpty
+            && run.distil.features.isEmpty
+        if isRow, isFree, run.data.transform == .auto, !run.teacher.isGiven || Self(run).givenTransform?.table != nil {
+            draft.set("the numbers of an example are different quantities") { $0.data.transform = .table }
+        }
+        guard draft.run.data.transform == .table else { return nil }
+        if !run.teacher.isGiven { draft.set("full for tables") { $0.data.whitening = 1 } }
+        (draft.run.network.backbone, draft.run.network.readsMaps) = (.mlp, false)
+        try readFiles(into: &draft.run)
+        var survey = Survey(draft.run.network.exampleShape, count: arrays.count)
+        survey.description = "rows of \(counted(columnCount, arrays.form == nil ? "number" : "column"))"
+        return survey
     }
 
     /// True if the standard deviation within an example is an eighth of the data's range or more, on average. Fainter shapes need

@@ -83,6 +83,14 @@ package struct PlainArrayKind: ArrayKind {
             $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || $0.teacher.isONNX || Self($0).keepsEarlierWays)
                 ? "does not go with data.transform \($0.data.transform.rawValue) here; use auto, or leave it out" : nil
         },
+        ConfigurationRelation("data.transform", ["network.type", "network.prediction", "data.mask", "distil.features"])
+        {
+            $0.data.transform == .table
+                && ($0.network.backbone != .mlp || $0.network.prediction != .edm || !$0.data.mask.isEmpty
+                    || !$0.distil.features.isEmpty)
+                ? "is table only for network.type mlp and network.prediction edm, without data.mask and distil.features; use auto"
+                : nil
+        },
         ConfigurationRelation("data.known", ["data.mask"]) {
             $0.data.mask.isEmpty && !$0.data.known.isEmpty ? "needs data.mask, which says where its values hold" : nil
         },
@@ -118,7 +126,9 @@ extension ArrayKind {
     package static func readFiles(into configuration: inout RunConfiguration) throws(ConfigurationError) {
         do throws(DatasetError) {
             let arrays = try Self(configuration).openArrays()
-            try setNetwork(of: &configuration, for: arrays, sizes: arrays.sizes)
+            let layout = try Self(configuration).tableLayout(for: arrays)
+            configuration.network.classShares = layout?.classShares
+            try setNetwork(of: &configuration, for: arrays, sizes: layout.map { [$0.width] } ?? arrays.sizes)
         } catch {
             throw .unusableFile(key: "data.source", reason: "\(error)", status: error.exitStatus)
         }
@@ -178,6 +188,7 @@ extension ArrayKind {
         var arrays = try ArrayData(
             path: path, values: data.values.names, conditions: data.conditions, layout: data.examples,
             order: keepsEarlierWays ? .characters : .numbers, hints: configuration.tableHints)
+        arrays.allowsGaps = data.transform == .table
         if !data.mask.isEmpty { try arrays.useMask(data.mask, known: data.known) }
         return arrays
     }
@@ -189,6 +200,7 @@ extension ArrayKind {
     package var isPrepared: Bool { true }
     package func detector(of arrays: ArrayData) -> ArrayTransform.Detector? { nil }
     package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) -> [String] {
+        if let table = transform.table { return table.notes(fields(of: transform)) }
         guard configuration.data.transform == .pixels, case .columns(let curves) = transform.scaling else { return [] }
         let ranges = curves.ranges(at: 0)
         return ranges.count > 1 ? ["the data have a mask: " + Shades.note(on: ranges, NumberText.figure)] : []

@@ -14,7 +14,7 @@ package protocol ArrayObservables {
     var summedPlaces: [Int] { get }
 }
 
-/// For a table and for up to 40 values, the values themselves, and for a class whether the example has it. Otherwise the sum of all, and
+/// For a table and for up to 40 values, the values themselves, and for each of a few classes whether the example has it. Otherwise the sum of all, and
 /// the sums of 16 parts. An array that a U-Net reads has two more for each of its first 8 channels: how much the values vary, and how
 /// much neighbours in a row differ.
 struct PlainObservables: ArrayObservables {
@@ -48,7 +48,9 @@ struct PlainObservables: ArrayObservables {
 
     private static func parts(of field: Field, at places: Range<Int>, isAlone: Bool) -> [(String, Range<Int>, Double?)]
     {
-        if let words = field.words { return words.enumerated().map { ("\(field.name) = \($1)", places, Double($0)) } }
+        if let words = field.words, words.count <= Field.mostFewClasses {
+            return words.enumerated().map { ("\(field.name) = \($1)", places, Double($0)) }
+        }
         let (width, first) = (field.width, places.lowerBound)
         guard width > mostValues else {
             return (0..<width).map {

@@ -197,7 +197,8 @@ extension ArrayKind {
             do {
                 let learnt = try ArrayTransform(
                     kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
-                    whitening: configuration.data.whitening, isEarlier: isEarlier
+                    whitening: configuration.data.whitening, layout: kind == .table ? try newLayout(for: arrays) : nil,
+                    isEarlier: isEarlier
                 ) { needsValues, visit in
                     try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { _, row in
                         guard let mask = arrays.entryMask else { return visit(row) }
@@ -215,6 +216,38 @@ extension ArrayKind {
             }
         }()
         return (transform.masked(by: arrays.entryMask), notes + (try self.notes(on: sample, of: arrays, transform)))
+    }
+
+    /// Which numbers the networks draw for a row; nil unless they learn a table. A given teacher keeps its own.
+    func tableLayout(for arrays: ArrayData) throws(DatasetError) -> TableLayout? {
+        guard configuration.network.backbone == .mlp else { return nil }
+        if let given = givenTransform { return given.table?.layout }
+        guard configuration.data.transform == .table else { return nil }
+        guard arrays.sizes.count <= 1 else {
+            throw .unusable(
+                source: "data.transform", problem: "an example has several axes, so it is no row of a table; use auto")
+        }
+        return try newLayout(for: arrays)
+    }
+
+    /// Every start looks for it again, so it reads at most two million numbers, in runs of neighbouring rows. Held-out rows count too:
+    /// a class or an exception may be only among them.
+    private func newLayout(for arrays: ArrayData) throws(DatasetError) -> TableLayout {
+        let width = arrays.valueFields.width + arrays.conditionFields.width
+        let runs = Array(stride(from: 0, to: arrays.count, by: 100)).spread(atMost: max(5, min(1000, 20_000 / width)))
+        let rows: [ArrayData.Row]
+        do { rows = try arrays.rows(runs.flatMap { $0..<min(arrays.count, $0 + 100) }) } catch {
+            throw error as? DatasetError ?? .readFailed(path: "data.source", reason: "\(error)")
+        }
+        return TableLayout(.init(values: arrays.valueFields, conditions: arrays.conditionFields), rows: rows)
+    }
+
+    /// That in the file of a given teacher.
+    var givenTransform: ArrayTransform? {
+        guard configuration.teacher.isGiven, let file = try? SafetensorsFile(path: configuration.teacher.weights) else {
+            return nil
+        }
+        return (try? NetworkDescription(file))?.transform
     }
 
     /// The examples from which a transform learns under a mask. Throws: if the mask leaves nothing to learn.
@@ -291,9 +324,7 @@ extension ArrayKind {
     ///
     /// Throws: if it has learnt other columns.
     private func teachersTransform(for arrays: ArrayData, _ fields: ArrayTransform.Fields) throws -> ArrayTransform? {
-        guard configuration.teacher.isGiven, let file = try? SafetensorsFile(path: configuration.teacher.weights),
-            let transform = (try? NetworkDescription(file))?.transform
-        else { return nil }
+        guard let transform = givenTransform else { return nil }
         /// A single array can have any name.
         func texts(_ fields: [Field]) -> [String] {
             fields.map {

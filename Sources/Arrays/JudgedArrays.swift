@@ -25,7 +25,7 @@ struct JudgedArrays: JudgedData {
     /// The places of a mask, and what real examples have there.
     private let masked: [(place: Int, value: Double)]
 
-    private var transform: ArrayTransform { prepared.transform }
+    var transform: ArrayTransform { prepared.transform }
     private var seed: UInt64 { kind.configuration.run.seed }
 
     init(_ kind: any ArrayKind, _ source: any OriginalArrays) throws {
@@ -42,7 +42,7 @@ struct JudgedArrays: JudgedData {
 
         let some = heldOut.spread(atMost: min(5000, max(4, (1 << 21) / source.elementCount)))
         let sample: [ArrayData.Row] = try source.rows(some).map {
-            (prepared.transform.inDetectorOrder($0.values), $0.conditions)
+            (prepared.transform.judged($0.values), $0.conditions)
         }
         let observer = try ArrayObserver(kind, source, prepared.transform, sample: sample)
         self.observer = observer
@@ -60,7 +60,7 @@ struct JudgedArrays: JudgedData {
     }
 
     func rows(_ indices: [Int]) throws -> [ArrayData.Row] {
-        try source.rows(indices).map { (transform.inDetectorOrder($0.values), $0.conditions) }
+        try source.rows(indices).map { (transform.judged($0.values), $0.conditions) }
     }
 
     func values(ofExamples indices: [Int]) throws -> [[Double]] { try rows(indices).map(\.values) }
@@ -68,7 +68,7 @@ struct JudgedArrays: JudgedData {
     func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) throws -> [[Double]] {
         let given = transform.conditionCount == 0 ? conditions : places[..<range.upperBound].map { conditions[$0] }
         return try transform.examples(samples.elements, conditions: given[range], seed: seed, sigmaData: kind.sigmaData)
-            .map { masked.reduce(into: transform.inDetectorOrder($0)) { $0[$1.place] = $1.value } }
+            .map { masked.reduce(into: transform.judged($0)) { $0[$1.place] = $1.value } }
     }
 
     func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example {
@@ -77,7 +77,7 @@ struct JudgedArrays: JudgedData {
 
     /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
     /// does not look near.
-    private var searchesValues: Bool { kind.configuration.data.whitening > 0 }
+    private var searchesValues: Bool { kind.configuration.data.whitening > 0 || transform.table != nil }
 
     func searchedNumbers(of samples: Tensor) throws -> Tensor {
         let places = 0..<samples.shape[0]
@@ -89,6 +89,11 @@ struct JudgedArrays: JudgedData {
         return Tensor(
             try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.elementCount))
     }
+}
+
+extension ArrayTransform {
+    /// An example as the judges get it: in the detector's order, and with a number for each gap.
+    fileprivate func judged(_ example: [Double]) -> [Double] { table?.marked(example) ?? inDetectorOrder(example) }
 }
 
 /// Describes an example of an array by numbers that float32 holds.

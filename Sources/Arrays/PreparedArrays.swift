@@ -23,6 +23,7 @@ package struct PreparedArrays: ExampleSource {
     /// That of the data, unless the transform adds numbers or changes their order.
     package var shape: ExampleShape {
         let count = transform.networkPlaces.count
+        if transform.table != nil { return ExampleShape(rowWidth: count) }
         return ExampleShape(arraySizes: count == sizes.reduce(1, *) && transform.cellPlaces == nil ? sizes : [count])
     }
     /// The sizes of an example in the data.

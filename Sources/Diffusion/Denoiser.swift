@@ -21,6 +21,8 @@ package struct Denoiser: Sendable {
     package var guidance = Guidance()
     /// It reads the numbers of a condition. Nil if all entries are drawn.
     package var mask: EntryMask?
+    /// Nil unless the examples are rows with classes.
+    package var classEntries: ClassEntries?
 
     /// One of some orthonormal images, and the statistics of the data along it.
     package struct Pattern: Sendable {
@@ -86,8 +88,16 @@ package struct Denoiser: Sendable {
             backbone(x, embedding, features: [], wantsOutput: true, weights)
         }
         let images = blend(x, sigma.map(preconditioning.skip), output[0], sigma.map(preconditioning.output))
+        if let classEntries {
+            return classEntries.denoised(
+                images, noisy: x.value, output: output[0], sigma: sigma, outputScales: sigma.map(preconditioning.output)
+            )
+        }
         return completed(preconditioning.directScale == nil ? images : addingBaseline(to: images, condition), condition)
     }
+
+    /// A student's examples as the losses see them.
+    func decided(_ x: Variable) -> Variable { classEntries?.decided(x) ?? x }
 
     /// Gives the entries that are not drawn their values. No gradient passes there.
     package func completed(_ x: Variable, _ condition: Condition) -> Variable {

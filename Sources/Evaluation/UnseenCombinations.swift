@@ -58,6 +58,6 @@ package struct UnseenCombinations {
 
     private func text(_ value: Double, in place: Int) -> String {
         let (field, name) = columns[place]
-        return "\(name) = \(field.words?[Int(value)] ?? NumberText.round(value))".onOneLine
+        return "\(name) = \(field.text(value))".onOneLine
     }
 }

@@ -21,6 +21,9 @@ package struct ExampleShape: Sendable, Equatable, Codable {
         pictureSide = side
     }
 
+    /// A row of different quantities, however many.
+    package init(rowWidth: Int) { (sizes, areChannels) = ([rowWidth], [true]) }
+
     /// A single quantity on a grid.
     package init(gridSizes sizes: [Int]) { (self.sizes, areChannels) = (sizes, sizes.map { $0 == 1 }) }
 

@@ -7,20 +7,32 @@ package struct Field: Sendable, Equatable, Codable {
     package let kind: NumberKind
     /// The classes of a column of words, sorted. Its number is the place of its word. Nil for numbers.
     package let words: [String]?
+    /// How a column of dates, times or durations writes them; nil for others.
+    package let time: TimeForm?
     /// The places that are missing in all examples; nil if there are none.
     package let mask: [Range<Int>]?
 
     package init(
-        name: String, sizes: [Int] = [], kind: NumberKind = .float64, words: [String]? = nil, mask: [Range<Int>]? = nil
+        name: String, sizes: [Int] = [], kind: NumberKind = .float64, words: [String]? = nil, time: TimeForm? = nil,
+        mask: [Range<Int>]? = nil
     ) {
         (self.name, self.sizes, self.kind, self.words, self.mask) = (name, sizes, kind, words, mask)
+        self.time = time
     }
+
+    /// So many classes are still shown and judged one by one, and need not be repeated often.
+    package static let mostFewClasses = 100
 
     /// How many numbers an example has in it.
     package var width: Int { sizes.reduce(1, *) }
 
     /// What one of its numbers is called: `energy`, or `position[2]`.
     package func name(ofNumber place: Int) -> String { width == 1 ? name : "\(name)[\(place)]" }
+
+    /// One of its numbers for people: a word, a time or a rounded number.
+    package func text(_ number: Double) -> String {
+        words?[Int(number)] ?? time?.text(number) ?? NumberText.round(number)
+    }
 }
 
 extension [Field] {

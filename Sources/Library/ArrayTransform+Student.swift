@@ -58,9 +58,13 @@ extension ArrayTransform {
 
     private func number(named typed: String, _ limits: ConditionLimits) throws(DMDError) -> Double {
         let text = limits.words?.contains(typed) == true ? typed : String(typed.trimmingPrefix(while: \.isWhitespace))
-        guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? Double(text) else {
+        let seconds = limits.time.flatMap { own in
+            let standard = TimeForm.all.filter { $0.pattern.hasPrefix("%Y-") && own.isDate }
+            return ([own] + standard).lazy.compactMap { $0.seconds(text) }.first
+        }
+        guard let number = limits.words?.firstIndex(of: text).map(Double.init) ?? seconds ?? Double(text) else {
             throw .argument(
-                "conditions: `\(text.onOneLine)` is not \(limits.words == nil ? "a number" : "a class"); the data have \((conditionCount > 10 ? [limits] : conditionLimits).map(\.text).joined(separator: "; then "))"
+                "conditions: `\(text.onOneLine)` is not \(limits.time != nil ? "such a time" : limits.words == nil ? "a number" : "a class"); the data have \((conditionCount > 10 ? [limits] : conditionLimits).map(\.text).joined(separator: "; then "))"
             )
         }
         return number
@@ -86,7 +90,7 @@ extension ArrayTransform {
                 drawn(for: conditions.startIndex + index, row, seed: seed, sigmaData: sigmaData) + made,
                 conditions: row,
                 sigmaData: sigmaData)
-            if let place = example.firstIndex(where: { !$0.isFinite }) {
+            if table == nil, let place = example.firstIndex(where: { !$0.isFinite }) {
                 throw .argument(
                     "number \(place) of example \(conditions.startIndex + index) is not finite; check its conditions, \(row)"
                 )
@@ -101,11 +105,13 @@ extension ArrayTransform {
         let values = (fields?.values ?? [Field(name: "examples", sizes: sizes)]).map { field in
             let words = field.words.map { ": " + $0.enumerated().map { "\($0) = \($1)" }.joined(separator: ", ") }
             let sizes = " (\(field.sizes.map(String.init).joined(separator: " x ")), the last dimension fastest)"
-            return field.name + (words ?? (field.sizes.isEmpty ? "" : sizes))
+            let unit = field.time.map { $0.isDate ? ", in seconds since 1970-01-01" : ", in seconds" }
+            return field.name + (words ?? unit ?? (field.sizes.isEmpty ? "" : sizes))
         }
+        let gaps = table?.hasGaps == true ? ["NaN stands for a missing value"] : []
         let grid = cellPlaces == nil ? layerQuantiles?.grid : nil
         let order = grid.map { ["that is \($0[0]) layers x \($0[1]) angles x \($0[2]) radii"] } ?? []
-        return ["Values:"] + (values + order).map { "  " + $0 } + [
+        return ["Values:"] + (values + order + gaps).map { "  " + $0 } + [
             conditionCount == 0 ? "No conditions." : "Conditions:"
         ]
             + conditionLimits.map { "  " + $0.text }

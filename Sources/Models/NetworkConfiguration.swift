@@ -26,6 +26,9 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// image is a single pixel that holds the whole array, after any numbers that a transform adds.
     package var arraySizes: [Int] = []
 
+    /// Those of the ``ClassEntries`` in a table's row, which is no series however long it is. Nil for other examples.
+    package var classShares: [[Float]]?
+
     /// The periodic axis of the arrays, such as an angle; 0: none. The first axis of an example is 1. File key:
     /// `data.periodicAxis`.
     package var periodicAxis = 0
@@ -228,6 +231,7 @@ extension NetworkConfiguration {
 
     /// The examples as the network sees them. An `mlp` sees an array as one axis.
     package var exampleShape: ExampleShape {
+        if classShares != nil { return ExampleShape(rowWidth: imageChannels) }
         if !arraySizes.isEmpty { return ExampleShape(arraySizes: arraySizes) }
         return resolution == 1 ? ExampleShape(arraySizes: [imageChannels]) : imageShape
     }

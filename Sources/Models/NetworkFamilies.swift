@@ -69,6 +69,10 @@ extension Denoiser {
         (hasDirectStudent, baseline) = (configuration.directStudent, configuration.denoiserBaseline)
         startPatterns = configuration.startWaves.map { $0.pattern(sizes: configuration.exampleShape.sizes) }
         (clusters, mask) = (configuration.exampleClusters, configuration.mask)
+        if let shares = configuration.classShares, !shares.isEmpty {
+            classEntries = ClassEntries(
+                shares: shares, rowWidth: configuration.imageChannels, sigmaData: Float(configuration.sigmaData))
+        }
         guidance.times = configuration.guidedTimeRange
         if let replace = configuration.replacingConditions { guidance.unconditional = replace }
         if case let ends = configuration.studentRange, ends.count == 2 {
@@ -99,6 +103,9 @@ extension NetworkConfiguration {
         }
         if clusters != 0, !(2...Self.mostClusters).contains(clusters) || clusters.nonzeroBitCount > 1 {
             return [NetworkFault("network.clusters", "must be 0, 2, 4, 8, 16, 32 or 64")]
+        }
+        if let classShares, classShares.contains(where: \.isEmpty) || classShares.joined().count > imageChannels {
+            return [NetworkFault("data.imageChannels", "is too small for the classes of the table")]
         }
         if clusters != 0, !canHaveClusters {
             let problem = "is for network.type grid, and pictures or maps without classes, captions or conditions"

@@ -244,8 +244,8 @@ struct ArrayFileTests {
         try file("|u1", "2, 2, 3", columns, order: "True").write(to: URL(filePath: folder + "/g.npy"))
         #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(0..<2) == (0..<12).map { Double($0) })
         #expect(try ArrayFile.open(folder + "/g.npy", array: "").examples(1..<2) == (6..<12).map { Double($0) })
-        try file("<M8[ns]", "3,", doubles).write(to: URL(filePath: folder + "/h.npy"))
-        #expect { try ArrayFile.open(folder + "/h.npy", array: "") } throws: { "\($0)".contains("not hold numbers") }
+        try file("<M8[Y]", "3,", doubles).write(to: URL(filePath: folder + "/h.npy"))
+        #expect { try ArrayFile.open(folder + "/h.npy", array: "") } throws: { "\($0)".contains("a smaller unit") }
         // An array that ends early would be read as zeros.
         try file("<f8", "4, 2", doubles).write(to: URL(filePath: folder + "/c.npy"))
         #expect(throws: DatasetError.self) { try ArrayFile.open(folder + "/c.npy", array: "") }

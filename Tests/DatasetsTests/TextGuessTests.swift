@@ -108,6 +108,48 @@ struct TextGuessTests {
         }
     }
 
+    @Test(
+        "Dates, times and durations are seconds, and are written as they were",
+        arguments: [
+            ("2019-03-##", "2019-03-23", 1_553_299_200), ("##.03.2019", "23.03.2019", 1_553_299_200),
+            ("3/##/19 8:21 PM", "3/23/19 8:21 PM", 1_553_372_460),
+            ("##/03/2019 20:21", "23/03/2019 20:21", 1_553_372_460),
+            ("2019-03-23T20:21:##.250Z", "2019-03-23T20:21:23.250Z", 1_553_372_483.25),
+            ("2019-03-23 20:##:00+01:00", "2019-03-23 20:23:00+01:00", 1_553_372_580),
+            ("201903##", "20190323", 1_553_299_200),
+            ("##-Mar-2019", "23-Mar-2019", 1_553_299_200), ("1##:05", "123:05", 443_100),
+            ("-2 days +00:##:01", "-2 days +00:23:01", -171_419),
+        ] as [(String, String, Double)])
+    func times(pattern: String, text: String, seconds: Double) throws {
+        let cells = ([23] + (10...28)).map { pattern.replacing("##", with: "\($0)") }
+        let folder = try DataFolder([
+            "a.csv": (["when,x"] + cells.map { "\($0),1.5" } + [",2.5"]).joined(separator: "\n")
+        ])
+        defer { withExtendedLifetime(folder) {} }
+        let array = try ArrayFile.open(folder.path + "/a.csv", array: "when")
+        let (form, numbers) = (try #require(array.time), try array.examples(0..<array.count))
+        #expect(numbers[0] == seconds && cells[0] == text && numbers[cells.count].isNaN)
+        #expect(numbers.dropLast().map(form.text) == cells)
+    }
+
+    @Test("A date that cannot be is no date, a doubt about day and month is said, and earlier runs leave dates out")
+    func doubtfulTimes() throws {
+        let days = (0..<60).map { "\($0 % 12 + 1)/\($0 / 12 + 1)/2020" }
+        #expect(try Table("day,x", [days, x]).doubts.contains("3 February is taken to be 2/3/1970"))
+        #expect(try Table("day,x", [days.dropLast() + ["30/30/2020"], x]).names == ["x"])
+        #expect(try Table("day,x", [days, x]) { $0.keepsEarlierGuesses = true }.names == ["x"])
+    }
+
+    @Test("Hundreds of words are classes if they are repeated, and otherwise left out")
+    func manyWords() throws {
+        let lines = (0..<3000).map { "town \($0 % 700),\($0 < 2000 ? "" : "cabin \($0 % 800)"),\($0)" }
+        let folder = try DataFolder(["a.csv": (["town,cabin,x"] + lines).joined(separator: "\n")])
+        defer { withExtendedLifetime(folder) {} }
+        let data = try ArrayData(path: folder.path + "/a.csv", values: [], conditions: [])
+        #expect(data.valueFields.map(\.name) == ["town", "x"] && data.valueFields[0].words?.count == 700)
+        #expect(try data.valueFields[0].text(data.rows([2799])[0].values[0]) == "town 699")
+    }
+
     @Test("Hints decide about classes and the decimal mark")
     func hints() throws {
         let padded = (100..<160).map { "0\($0)" }

@@ -71,7 +71,7 @@ private struct RandomTable {
     func transform(_ kind: ArrayTransform.Kind = .auto) throws -> ArrayTransform {
         try ArrayTransform(
             kind, sizes: sizes, fields: fields, sample: rows.indices.filter { $0 % 5 != 2 }.map { rows[$0] },
-            count: rows.count
+            count: rows.count, layout: kind == .table ? TableLayout(fields, rows: rows) : nil
         ) { _, visit in rows.forEach(visit) }
     }
 
@@ -93,18 +93,22 @@ private struct RandomTable {
         }
     }
 
-    /// A student whose weights are random, so that its numbers go far beyond those of a trained one.
-    func student(_ transform: ArrayTransform) throws -> Student {
+}
+
+extension Student {
+    /// Its weights are random, so that its numbers go far beyond those of a trained one.
+    init(untrainedFor transform: ArrayTransform) throws {
         var network = NetworkConfiguration()
         (network.backbone, network.resolution, network.imageChannels) = (.mlp, 1, transform.width)
         (network.classes, network.conditional, network.numberCount) = (1, false, transform.numberCount)
         (network.channels, network.channelMultipliers, network.blocks, network.attentionResolutions) = (16, [1], 1, [])
+        network.classShares = transform.table?.layout.classShares
         let weights = NetworkWeights(Denoiser(network).layout, seed: 1)
         for (index, weight) in weights.named.enumerated() {
             RandomStream(seed: 1, purpose: .initialWeights).normal(into: weight.value.buffer, step: 0, sample: index)
             for place in weight.value.buffer.indices { weight.value.buffer[place] *= 0.25 }
         }
-        return try Student(NetworkDescription(network, studentSigmas: [2.5], transform: transform), weights)
+        try self.init(NetworkDescription(network, studentSigmas: [2.5], transform: transform), weights)
     }
 }
 
@@ -112,14 +116,16 @@ private struct RandomTable {
 struct ColumnNatureTests {
     init() { useOneThread() }
 
-    @Test("There and back gives the data", arguments: [false, true])
-    func thereAndBack(isMap: Bool) throws {
+    @Test(
+        "There and back gives the data", arguments: [(ArrayTransform.Kind.auto, false), (.auto, true), (.table, false)])
+    func thereAndBack(kind: ArrayTransform.Kind, isMap: Bool) throws {
         for seed in 0..<UInt64(72) {
             let table = RandomTable(seed: seed, isMap: isMap)
-            let transform = try JSONDecoder().decode(ArrayTransform.self, from: Data(table.transform().json.utf8))
+            let transform = try JSONDecoder().decode(ArrayTransform.self, from: Data(table.transform(kind).json.utf8))
             #expect(
                 transform.fits(
-                    width: table.kinds.count, numberCount: ArrayTransform.numberCount(of: table.fields.conditions)))
+                    width: transform.table?.layout.width ?? table.kinds.count,
+                    numberCount: ArrayTransform.numberCount(of: table.fields.conditions)))
             let encoded = try transform.encoded(table.rows, sigmaData: 0.5)
             let back = zip(encoded, table.rows).map { transform.decoded($0, conditions: $1.conditions, sigmaData: 0.5) }
             for (column, kind) in table.kinds.enumerated() {
@@ -207,13 +213,14 @@ struct ColumnNatureTests {
             found.count == expected.count && 100 * differing <= expected.joined().count, "\(name): \(differing) differ")
     }
 
-    @Test("No sample of the library or of a C file leaves a column's nature")
-    func libraryAndC() throws {
+    @Test("No sample of the library or of a C file leaves a column's nature", arguments: [false, true])
+    func libraryAndC(isTable: Bool) throws {
         let folder = try TemporaryFolder()
         var narrowCount = 0
         for seed in Self.exportedSeeds {
             let table = RandomTable(seed: seed, isMap: seed % 6 == 5)
-            try table.student(table.transform()).write(to: folder.path + "/student.safetensors")
+            try Student(untrainedFor: table.transform(isTable && table.sizes.count == 1 ? .table : .auto)).write(
+                to: folder.path + "/student.safetensors")
             let student = try Student(contentsOf: folder.path + "/student.safetensors")
             let (conditions, width, isRow) = (conditions(of: table), table.kinds.count, table.sizes.count == 1)
             let events = try student.events(conditions: conditions, seed: 3)
@@ -247,7 +254,7 @@ struct ColumnNatureTests {
         let folder = try TemporaryFolder()
         let tables = Self.exportedSeeds.map { RandomTable(seed: $0, isMap: $0 % 6 == 5) }
         let transforms = try tables.map { try $0.transform() }
-        let students = try zip(tables, transforms).map { try $0.student($1) }
+        let students = try transforms.map(Student.init(untrainedFor:))
         let outputs = try ONNXRuntime.outputs(
             of: tables.enumerated().map { index, table in
                 try students[index].writeONNX(to: folder.path + "/\(index).onnx")
@@ -282,16 +289,16 @@ struct ConditionLimitTests {
     ]
 
     private static func student() throws -> Student {
-        let table = RandomTable(seed: 4)
         let names = ["energy */", "angle /*", "depth \\", "particle ??/"]
         let fields = names.enumerated().map { Field(name: $1, words: $0 == 3 ? ["e\n-", "gamma", "mu"] : nil) }
         let rows = (0...100).map { row -> ArrayTransform.Row in
             let share = Double(row) / 100
             return ([share], [1003 + 97_997 * share, 2 * share - 1, -5 * share, Double(row % 3)])
         }
-        return try table.student(
-            ArrayTransform(
-                .auto, sizes: [], fields: .init(values: [Field(name: "x")], conditions: fields), sample: rows))
+        return try Student(
+            untrainedFor:
+                ArrayTransform(
+                    .auto, sizes: [], fields: .init(values: [Field(name: "x")], conditions: fields), sample: rows))
     }
 
     @Test("The library refuses other signs and unknown classes, and names the rows outside the range")

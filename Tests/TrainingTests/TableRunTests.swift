@@ -82,6 +82,36 @@ private struct FileRun {
 }
 
 struct TableRunTests {
+    @Test("A table with gaps, dates and many classes comes back with them, as text and for NumPy")
+    func gapsAndDates() throws {
+        var run = try FileRun()
+        let lines = (0..<900).map {
+            "\($0 % 28 + 1).\($0 / 28 % 12 + 1).\(2020 + $0 / 336),\($0 % 4 == 0 ? "" : "\($0 % 71)"),town \($0 % 130)"
+        }
+        try run.write("visits.csv", lines: ["day,age,town"] + lines)
+        try run.configure("visits.csv") { $0.data.transform = .table }
+        #expect(try run.findings.contains("samples have gaps in age"))
+        try run.train()
+        for name in ["samples.csv", "samples.npz"] {
+            var samples = try run.samples(name, count: 1500)
+            samples.allowsGaps = true
+            let ages = try samples.rows(0..<samples.count).map(\.values[1])
+            #expect(
+                samples.valueFields[0].time?.isDate == true
+                    && samples.valueFields[2].words?.allSatisfy { $0.hasPrefix("town ") } == true)
+            #expect(
+                ages.contains(where: \.isNaN) && ages.allSatisfy { $0.isNaN || (0...70).map(Double.init).contains($0) })
+        }
+        let rows = try String(contentsOfFile: run.path("samples.csv"), encoding: .utf8).split(separator: "\n")
+            .dropFirst()
+        #expect(rows.allSatisfy { $0.wholeMatch(of: /[1-9]\d?\.[1-9]\d?\.202\d,\d*,town \d+/) != nil })
+
+        try run.write("infinite.csv", lines: ["day,age,town", "1.1.2020,inf,town 1"] + lines)
+        #expect { try run.configure("infinite.csv") { $0.data.transform = .table } } throws: {
+            "\($0)".contains("infinite values")
+        }
+    }
+
     private static func events(_ count: Int = 500) -> [String] {
         var random = SplitMix(seed: 1)
         return ["pt;kind;eta;time;lumi;hits"]
@@ -112,8 +142,9 @@ struct TableRunTests {
         #expect { try run.configure("days.npz") { $0.data.table.header = .absent } } throws: {
             "\($0)".contains("it is for tables of text")
         }
-        #expect { try run.configure("rain.csv") { $0.data.table.categorical = ["rain"] } } throws: {
-            "\($0)".contains("more than 100 classes")
+        try run.write("years.csv", lines: ["day,rain"] + (0...50_000).map { "1,\($0).5" })
+        #expect { try run.configure("years.csv") { $0.data.table.categorical = ["rain"] } } throws: {
+            "\($0)".contains("more than 50,000 classes")
         }
     }
 

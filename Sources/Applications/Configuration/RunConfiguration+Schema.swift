@@ -74,7 +74,8 @@ extension RunConfiguration: ConfigurationFile {
                 + "per file (files); auto = detected from the files", before: .first),
         ConfigurationKey(
             "data.transform", \.data.transform, .any,
-            "how values are transformed for training: according to each column's type (auto), standardised "
+            "how values are transformed for training: according to each column's type (auto), as the rows of a table with classes, "
+                + "gaps, times and relations between columns (table), standardised "
                 + "(linear), by their logarithm (log), or all by one scale from black to white (pixels). Showers can become energy fractions per layer (shares), the "
                 + "same standardised at each incident energy (sharesByEnergy), or normally distributed through the "
                 + "quantiles of total, layers and cells (quantiles). An ONNX teacher uses none"),

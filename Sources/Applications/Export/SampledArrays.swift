@@ -48,18 +48,24 @@ package struct SampledArrays {
                 for place in (field.mask ?? []).joined() { examples[first + place] = .nan }
             }
         }
-        func columns(_ fields: [Field], _ numbers: [Double], adjusting: (Field) -> Field) -> [TableFile.Column] {
+        func columns(_ fields: [Field], _ numbers: [Double], gapMarks: [Double?] = [], adjusting: (Field) -> Field)
+            -> [TableFile.Column]
+        {
             let width = fields.width
-            return zip(fields, fields.ranges).map { field, places in
-                TableFile.Column(adjusting(field)) { rows in
-                    rows.flatMap { numbers[$0 * width + places.lowerBound..<$0 * width + places.upperBound] }
+            return zip(fields, fields.ranges).map { (field: Field, places: Range<Int>) in
+                let hasGaps: Bool = !gapMarks.isEmpty && !gapMarks[places].compactMap(\.self).isEmpty
+                return TableFile.Column(adjusting(field), hasGaps: hasGaps) { rows in
+                    var own: [Double] = []
+                    for row in rows { for place in places { own.append(numbers[row * width + place]) } }
+                    return own
                 }
             }
         }
-        let hasCurves = if case .columns = transform.scaling { true } else { false }
-        let values = columns(fields.values, examples) {
+        let hasCurves = if case .columns = transform.scaling { true } else { transform.table != nil }
+        let values = columns(fields.values, examples, gapMarks: transform.table?.gapMarks ?? []) {
             let kind = $0.mask == nil || $0.kind.isFloat ? $0.kind : .float64
-            return Field(name: $0.name, sizes: $0.sizes, kind: hasCurves ? kind : .float32, words: $0.words)
+            return Field(
+                name: $0.name, sizes: $0.sizes, kind: hasCurves ? kind : .float32, words: $0.words, time: $0.time)
         }
         let known = columns(fields.conditions, Array(conditions.joined())) { field in
             // Beside a single array, each array of conditions has two dimensions, as the CaloChallenge's.
@@ -70,7 +76,7 @@ package struct SampledArrays {
             let own = (given ?? []).lazy.flatMap { $0[places] }
             return Field(
                 name: field.name, sizes: sizes, kind: own.allSatisfy(field.kind.holds) ? field.kind : .float64,
-                words: field.words)
+                words: field.words, time: field.time)
         }
         table = TableFile(values + known, count: count, form: form, legends: source?.legends ?? [:])
     }

@@ -12,6 +12,8 @@ package struct ArrayData: Sendable {
     package private(set) var valueFields: [Field], conditionFields: [Field]
     /// Nil if all entries of all examples count.
     package private(set) var entryMask: EntryMask?
+    /// True if values may be missing. They are then NaN.
+    package var allowsGaps = false
     /// How the files hold a table; nil if an example is a single array.
     package private(set) var form: TableForm?
     /// See ``ArrayFile/textSettings(of:hints:)``.
@@ -28,7 +30,7 @@ package struct ArrayData: Sendable {
         func field(_ named: Named) -> Field {
             Field(
                 name: named.name, sizes: Array(named.array.sizes.dropFirst()), kind: named.array.kind,
-                words: named.array.words, mask: named.array.mask)
+                words: named.array.words, time: named.array.time, mask: named.array.mask)
         }
         (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
         (valueFields, conditionFields) = (values.map(field), conditions.map(field))
@@ -252,7 +254,7 @@ extension ArrayData {
     /// Passes some examples to `visit`, with their numbers. Ascending numbers are read in long runs, so that a compressed file is
     /// inflated once.
     ///
-    /// Throws: if a number is missing or infinite, with its place.
+    /// Throws: if a number is infinite, or missing where it must not be, with its place.
     package func forEachRow(
         _ indices: some RandomAccessCollection<Int>, readsValues: Bool = true, visit: (_ index: Int, Row) throws -> Void
     ) throws {
@@ -268,7 +270,8 @@ extension ArrayData {
                 return true
             }
             let (values, conditions) = (
-                try Run(readsValues ? values : [], first...last), try Run(conditions, first...last)
+                try Run(readsValues ? values : [], first...last, allowsGaps: allowsGaps),
+                try Run(conditions, first...last)
             )
             for index in run {
                 guard let entryMask else {
@@ -294,9 +297,10 @@ extension ArrayData {
     /// Neighbouring examples of some arrays.
     private struct Run {
         private var parts: [(array: any NumberArray, width: Int, numbers: [Double])] = []
-        private let first: Int, width: Int
+        private let first: Int, width: Int, allowsGaps: Bool
 
-        init(_ arrays: [any NumberArray], _ range: ClosedRange<Int>) throws(DatasetError) {
+        init(_ arrays: [any NumberArray], _ range: ClosedRange<Int>, allowsGaps: Bool = false) throws(DatasetError) {
+            self.allowsGaps = allowsGaps
             for array in arrays { parts.append((array, array.width, try array.examples(Range(range)))) }
             (first, width) = (range.lowerBound, parts.reduce(0) { $0 + $1.width })
         }
@@ -309,7 +313,7 @@ extension ArrayData {
                 let width = parts[part].width
                 let numbers = parts[part].numbers[(example - first) * width..<(example - first + 1) * width]
                 for place in numbers.indices
-                where !(abs(numbers[place]) <= ArrayData.largest) {
+                where !(abs(numbers[place]) <= ArrayData.largest || allowsGaps && numbers[place].isNaN) {
                     let own = place - numbers.startIndex
                     guard isDrawn?(row.count + own) ?? true else { continue }
                     throw fault(numbers[place], part, example, own, isUnderMask: isDrawn != nil)
@@ -324,7 +328,8 @@ extension ArrayData {
         {
             let array = parts[part].array
             let position = array.width > 1 ? ", first at \(array.position(place))" : ""
-            let kind = number.isFinite ? "values beyond 1e300" : "missing or infinite values"
+            let kind =
+                number.isFinite ? "values beyond 1e300" : allowsGaps ? "infinite values" : "missing or infinite values"
             return .badArray(
                 name: array.place(of: example),
                 problem: array.mask != nil && number.isNaN
@@ -332,7 +337,10 @@ extension ArrayData {
                     : "it has \(kind)\(position); "
                         + (isUnderMask
                             ? "data.mask must be 0 there, and 1 only for the entries that are generated"
-                            : "put numbers in their place, or leave such examples out"))
+                            : "put numbers in their place, or leave such examples out"
+                                + (number.isNaN && array.width == 1
+                                    ? "; data.transform table learns gaps, except in conditions" : ""))
+            )
         }
     }
 

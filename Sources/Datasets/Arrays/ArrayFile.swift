@@ -128,10 +128,12 @@ package enum ArrayFile {
         -> any NumberArray
     {
         let array = try storedArray(name, in: path, hints)
-        guard
-            WordCoder.areRepeated(wordCount: array.words?.count ?? 0, rowCount: array.count)
-                || hints.categorical.contains(name)
-        else { throw .badArray(name: array.name, problem: ArrayProblem.manyWords.text) }
+        if (array as? WordArray)?.areClasses == false, !hints.categorical.contains(name) {
+            throw .badArray(name: array.name, problem: ArrayProblem.manyWords.text)
+        }
+        if hints.keepsEarlierGuesses, array.time != nil || array.words?.count ?? 0 > Field.mostFewClasses {
+            throw .badArray(name: array.name, problem: ArrayProblem.notReadEarlier.text)
+        }
         return array
     }
 

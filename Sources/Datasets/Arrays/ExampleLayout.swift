@@ -55,6 +55,11 @@ struct ArraySeries {
                         "it holds \(words == nil ? "words" : "numbers"), but \(first.name) does not; correct one of them, or name a column of text in data.categorical"
                 )
             }
+            guard next.time?.isDate == first.time?.isDate else {
+                throw .unusable(
+                    source: next.name,
+                    problem: "it holds other things than \(first.name); write times in both or in neither")
+            }
             words?.formUnion(next.words ?? [])
             if words?.count ?? 0 > WordCoder.mostWords {
                 throw .badArray(name: next.name, problem: ArrayProblem.manyWords.text)
@@ -144,16 +149,20 @@ final class JoinedArray: NumberArray {
     private let areExamples: Bool
     /// The number of the first example of each file, and that of all examples.
     private let starts: [Int]
+    /// The number of each word.
+    private let places: [String: Double]
     private let open: Mutex<(file: Int, array: any NumberArray)>
 
     var name: String { ArrayFile.name(of: series.array, in: series.files[0]) }
     var kind: NumberKind { series.kind }
     var words: [String]? { series.words }
+    var time: TimeForm? { series.first.time }
 
     init(_ series: ArraySeries, areExamples: Bool) {
         (self.series, self.areExamples) = (series, areExamples)
         starts = series.counts.reduce(into: [0]) { $0.append($0[$0.count - 1] + (areExamples ? 1 : $1)) }
         sizes = [starts[starts.count - 1]] + (areExamples ? series.first.sizes : Array(series.first.sizes.dropFirst()))
+        places = Dictionary(uniqueKeysWithValues: (series.words ?? []).enumerated().map { ($1, Double($0)) })
         open = Mutex((0, series.first))
     }
 
@@ -169,9 +178,8 @@ final class JoinedArray: NumberArray {
                 let part = open.array
                 let numbers = try part.examples(
                     areExamples ? 0..<part.count : example - starts[file]..<end - starts[file])
-                guard let own = part.words, let words else { return numbers }
-                let places = own.map { Double(words.firstIndex(of: $0) ?? 0) }
-                return numbers.map { places[Int($0)] }
+                guard let own = part.words else { return numbers }
+                return numbers.map { places[own[Int($0)], default: 0] }
             }
             example = end
         }

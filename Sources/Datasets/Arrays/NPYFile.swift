@@ -105,6 +105,9 @@ struct NPYFile: Sendable {
         if let type = NumberType(member.type) {
             return NPYArray(name: name, sizes: sizes.isEmpty ? [1] : sizes, file: self, member: member, type: type)
         }
+        if let form = TimeForm(numpyType: member.type), !sizes.isEmpty, sizes.reduce(1, *) == sizes[0] {
+            return NPYTimes(name: name, sizes: sizes, file: self, member: member, form: form)
+        }
         switch member.type.dropFirst().first {
         case "U", "S":
             return try WordArray(name: name, sizes: sizes) { range throws(DatasetError) in
@@ -119,7 +122,8 @@ struct NPYFile: Sendable {
         case "c": throw refusal(.complex)
         case "M", "m":
             throw refusal(
-                ArrayProblem("it does not hold numbers, but dates; save numbers, such as days since the first one"))
+                ArrayProblem(
+                    "it holds times, but not as a column in weeks or a smaller unit; save it as such, or save numbers"))
         default:
             throw refusal(ArrayProblem("it does not hold numbers, but NumPy's type \(member.type); save numbers"))
         }
@@ -180,6 +184,25 @@ private struct NPYArray: NumberArray {
 
     private func numbers(_ places: Range<Int>) throws(DatasetError) -> [Double] {
         type.doubles(try file.bytes(of: member, places))
+    }
+}
+
+/// A column of NumPy's `datetime64` or `timedelta64`.
+private struct NPYTimes: NumberArray {
+    let name: String
+    let sizes: [Int]
+    let file: NPYFile
+    let member: NPYFile.Member
+    let form: TimeForm
+
+    let kind = NumberKind.float64
+    let firstDimension = FirstDimension.counts
+    var time: TimeForm? { form }
+
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
+        try file.bytes(of: member, range).withUnsafeBytes { bytes in
+            (0..<range.count).map { form.seconds(ticks: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int.self)) }
+        }
     }
 }
 

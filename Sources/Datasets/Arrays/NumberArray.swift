@@ -10,6 +10,8 @@ package protocol NumberArray: Sendable {
     var kind: NumberKind { get }
     /// The classes of a column of words, sorted; its numbers are their places. Nil for an array of numbers.
     var words: [String]? { get }
+    /// How a column of dates, times or durations writes them; nil for others.
+    var time: TimeForm? { get }
     /// True if the array has no dimension, because it is a single number. Its `sizes` are then `[1]`.
     var isSingleNumber: Bool { get }
     /// True if the program that wrote the file shows the dimensions in the reverse order, as MATLAB does.
@@ -32,6 +34,7 @@ package protocol NumberArray: Sendable {
 
 extension NumberArray {
     package var words: [String]? { nil }
+    package var time: TimeForm? { nil }
     package var isSingleNumber: Bool { false }
     package var isReversed: Bool { false }
     package var firstDimension: FirstDimension { .unknown }

@@ -22,6 +22,9 @@ struct ColumnSurvey {
     /// The lengths of its vectors; empty if its cells are none.
     private(set) var vectorLengths: Set<Int> = []
 
+    /// The forms of dates, times or durations that all its cells have.
+    private var timeForms = TimeForm.all
+
     private static let mostTallied = 1000
     /// Something that is rarer may be a slip or chance.
     private static let fewestRepeats = 5
@@ -66,7 +69,7 @@ struct ColumnSurvey {
         if talliedCount < Self.mostTallied {
             talliedCount += 1
             tally?[Array(cell), default: 0] += 1
-            if tally?.count ?? 0 > WordCoder.mostWords { tally = nil }
+            if tally?.count ?? 0 > Field.mostFewClasses { tally = nil }
         }
         let zero = UInt8(ascii: "0")
         guard digitsCount == numberCount, cell.allSatisfy({ $0 &- zero < 10 }) else { return }
@@ -87,6 +90,9 @@ struct ColumnSurvey {
         if cell.isEmpty { return }
         isUsed = true
         noteSpelling(cell)
+        if !timeForms.isEmpty, !NumberCell.isMissing(cell), cell.word != "NaT" {
+            timeForms = timeForms.compactMap { [text = cell.word] in $0.including(text) }
+        }
         if let mark, isNumber(cell, mark, &number) { return numberCount += 1 }
         var found: Cell { (String(cell.word.prefix(40)).onOneLine, line) }
         let (withPoint, withComma) = (isNumber(cell, .point, &number), isNumber(cell, .comma, &number))
@@ -155,17 +161,30 @@ extension ColumnSurvey {
         return signOfCodes.map(Nature.codes) ?? signOfClasses.map(Nature.classesIfFew) ?? .numbers
     }
 
-    /// The column as classes, from a coder that has read it; nil if it must be read as numbers.
+    /// The forms that its times can have, the most usual first; none if it holds other things.
+    func timeForms(_ nature: Nature) -> [TimeForm] {
+        switch nature {
+        case .words: timeForms
+        case .codes: dayCount == numberCount ? timeForms : []
+        case .numbers, .statedClasses, .classesIfFew: []
+        }
+    }
+
+    /// The column as classes, from a coder that has read it; nil if it must be read as numbers or times.
     ///
     /// Throws: if it is neither. A `badArray` lets the run go on without the column.
     func classes(_ coder: WordCoder, _ nature: Nature, in column: String) throws(DatasetError) -> WordArray? {
-        if nature == .statedClasses ? !coder.isFull : coder.areClasses { return try WordArray(name: column, coder) }
+        if coder.areFew, coder.areClasses { return try WordArray(name: column, coder) }
+        guard timeForms(nature).isEmpty else { return nil }
         switch nature {
+        case .statedClasses where !coder.isFull, .codes where coder.areClasses,
+            .words where coder.areClasses && !holdsNumbers:
+            return try WordArray(name: column, coder)
         case .statedClasses:
             throw .unusable(
                 source: column,
                 problem:
-                    "it has more than \(WordCoder.mostWords) classes; join rare ones, or take it out of data.categorical"
+                    "it has more than \(NumberText.count(WordCoder.mostWords)) classes; join rare ones, or take it out of data.categorical"
             )
         case .codes(let sign):
             throw .badArray(

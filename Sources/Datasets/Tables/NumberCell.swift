@@ -14,20 +14,24 @@ struct NumberCell {
 
     /// What programs and people write for a number that is not there, in lower case.
     private static let missing: Set<String> = [
-        "", "nan", "-nan", "na", "n/a", "n.a.", "<na>", "null", "none", "missing", "?", "-", "--", "–", "—", ".", "inf",
-        "+inf", "-inf", "infinity", "-infinity", "∞", "-∞", "#n/a", "#nv", "#num!", "#div/0!", "#value!", "#ref!",
+        "", "nan", "-nan", "na", "n/a", "n.a.", "<na>", "null", "none", "missing", "?", "-", "--", "–", "—", ".",
+        "#n/a", "#nv", "#num!", "#div/0!", "#value!", "#ref!",
     ]
+    private static let infinite: Set<String> = ["inf", "+inf", "-inf", "infinity", "-infinity", "∞", "-∞"]
     /// Signs between groups of three digits, beside the other mark: apostrophes, and spaces that do not break.
     private static let groupSigns = ["'", " ", "’", "\u{A0}", "\u{202F}", "\u{2009}"].map { Array($0.utf8) }
     private static let minus = Array("−".utf8)
 
-    static func isMissing(_ cell: ArraySlice<UInt8>) -> Bool {
-        cell.count < 10 && missing.contains(String(decoding: cell, as: UTF8.self).lowercased())
+    /// True if the cell stands for a number, but has no finite one.
+    static func isMissing(_ cell: ArraySlice<UInt8>) -> Bool { isAmong(missing, cell) || isAmong(infinite, cell) }
+
+    private static func isAmong(_ words: Set<String>, _ cell: ArraySlice<UInt8>) -> Bool {
+        cell.count < 10 && words.contains(String(decoding: cell, as: UTF8.self).lowercased())
     }
 
     /// The number, correctly rounded; nil if the cell has none with this mark.
     mutating func value(_ cell: ArraySlice<UInt8>, _ mark: DecimalMark) -> Double? {
-        guard isNumber(cell, mark) else { return nil }
+        guard isNumber(cell, mark) else { return Self.isAmong(Self.infinite, cell) ? .infinity : nil }
         plain.append(0)
         return strtod(plain, nil)
     }

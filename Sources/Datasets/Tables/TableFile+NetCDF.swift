@@ -17,7 +17,8 @@ extension TableFile {
             }
             guard let words = field.words?.map({ Array($0.utf8) }) else {
                 let type = NetCDFType(column.kind)
-                header.add(field.name, type, dimensions, attributes: legend?.unit.map { [("units", $0)] } ?? [])
+                let unit = field.time.map { $0.isDate ? "seconds since 1970-01-01" : "seconds" } ?? legend?.unit
+                header.add(field.name, type, dimensions, attributes: unit.map { [("units", $0)] } ?? [])
                 stored.append((field.width, type.bytes))
                 continue
             }

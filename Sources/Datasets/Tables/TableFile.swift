@@ -7,17 +7,30 @@ package struct TableFile {
     /// A field, and its numbers in some of the rows, one row after the other.
     package struct Column {
         let field: Field
+        /// True if NaN stands for empty cells.
+        let hasGaps: Bool
         let numbers: (Range<Int>) -> [Double]
 
-        package init(_ field: Field, numbers: @escaping (Range<Int>) -> [Double]) {
-            (self.field, self.numbers) = (field, numbers)
+        package init(_ field: Field, hasGaps: Bool = false, numbers: @escaping (Range<Int>) -> [Double]) {
+            (self.field, self.hasGaps, self.numbers) = (field, hasGaps, numbers)
         }
 
         /// The type in the file. Words are texts of UTF-8 or UTF-32 instead.
-        var kind: NumberKind { [.float16: .float32, .float80: .float64][field.kind] ?? field.kind }
+        var kind: NumberKind {
+            hasGaps && !field.kind.isFloat
+                ? .float64 : [.float16: .float32, .float80: .float64][field.kind] ?? field.kind
+        }
+
+        /// The same with its times as texts, for the formats that have no type for them.
+        func withTimesAsWords(count: Int) -> Self {
+            guard let time = field.time else { return self }
+            let words = numbers(0..<count).map { $0.isNaN ? "" : time.text($0) }
+            return Self(Field(name: field.name, words: words)) { $0.map(Double.init) }
+        }
 
         /// The stored form of one number or word. `encode` gives the bytes of a word, which are filled up with zeros.
         func storage(encode: (String) -> [UInt8]) -> (byteCount: Int, append: (Double, inout [UInt8]) -> Void) {
+            if let time = field.time { return (8, { $1 += time.ticks($0).littleEndianBytes }) }
             guard let words = field.words?.map(encode) else { return (kind.byteCount, kind.append) }
             let length = (words + [encode(" ")]).map(\.count).max() ?? 1
             let padded = words.map { $0 + [UInt8](repeating: 0, count: length - $0.count) }
@@ -52,7 +65,7 @@ package struct TableFile {
         try AtomicFile.replace(path) { temporary throws(CheckpointError) in
             let ending = FileExtension.ofText(path)
             guard (Self.textEndings + ["nc", "npy", "npz"]).contains(ending) else {
-                guard withBooleans.writeHDF5(to: temporary) else {
+                guard withBooleans.withTimesAsWords.writeHDF5(to: temporary) else {
                     throw .system(operation: "write", path: path, reason: "HDF5 refuses; is the disk full?")
                 }
                 return
@@ -85,6 +98,10 @@ package struct TableFile {
                 ? Column(Field(name: column.field.name, kind: .bool), numbers: column.numbers) : column
         }
         return Self(typed, count: count, form: form)
+    }
+
+    private var withTimesAsWords: Self {
+        Self(columns.map { $0.withTimesAsWords(count: count) }, count: count, form: form)
     }
 
     /// Passes on the rows of some columns as records, a batch at a time.
@@ -129,21 +146,34 @@ package struct TableFile {
         if dialect.hasNames {
             write(Array((fields.columns.map { quoted($0.name) }.joined(separator: separator) + "\n").utf8))
         }
+        // Readers skip empty lines, and take several blanks for one.
+        let gap = fields.width == 1 || separator == " " ? "NaN" : ""
+        let writers = columns.map { column -> (Double) -> String in
+            if let words = column.field.words?.map(quoted) { return { words[Int($0)] } }
+            let (kind, time, hasGaps) = (
+                column.field.kind.isFloat ? column.kind : column.field.kind, column.field.time, column.hasGaps
+            )
+            return { number in
+                if hasGaps, number.isNaN { return gap }
+                if let time { return quoted(time.text(number)) }
+                return dialect.mark == .point ? kind.text(number) : quoted(kind.text(number).replacing(".", with: ","))
+            }
+        }
+        let (widths, separatorByte) = (fields.map(\.width), dialect.separator ?? UInt8(ascii: ","))
         for batch in (0..<count).batches(ofRowsOf: fields.width) {
-            let cells = columns.map { column -> [String] in
-                let (numbers, kind) = (column.numbers(batch), column.kind)
-                if let words = column.field.words?.map(quoted) { return numbers.map { words[Int($0)] } }
-                let texts = numbers.map(kind.text)
-                return dialect.mark == .point ? texts : texts.map { quoted($0.replacing(".", with: ",")) }
-            }
-            let widths = fields.map(\.width)
-            var lines = ""
+            let numbers = columns.map { $0.numbers(batch) }
+            var bytes: [UInt8] = []
             for row in 0..<batch.count {
-                var line: [String] = []
-                for (texts, width) in zip(cells, widths) { line += texts[(row * width)...].prefix(width) }
-                lines += line.joined(separator: separator) + "\n"
+                for (column, width) in widths.enumerated() {
+                    for place in row * width..<(row + 1) * width {
+                        var text = writers[column](numbers[column][place])
+                        text.withUTF8 { bytes += $0 }
+                        bytes.append(separatorByte)
+                    }
+                }
+                bytes[bytes.count - 1] = UInt8(ascii: "\n")
             }
-            write(Array(lines.utf8))
+            write(bytes)
         }
     }
 
@@ -154,7 +184,8 @@ package struct TableFile {
         func utf32(_ word: String) -> [UInt8] { word.unicodeScalars.flatMap { $0.value.littleEndianBytes } }
         func type(_ column: Column) -> String {
             column.field.words == nil
-                ? "'<\(column.kind.rawValue)'" : "'<U\(column.storage(encode: utf32).byteCount / 4)'"
+                ? "'\(column.field.time?.numpyType ?? "<" + column.kind.rawValue)'"
+                : "'<U\(column.storage(encode: utf32).byteCount / 4)'"
         }
         func tuple(_ sizes: [Int]) -> String { "(" + sizes.map { "\($0), " }.joined() + ")" }
         let members = columns.map { column in

@@ -32,10 +32,14 @@ final class TextTable: Sendable {
         enum Content {
             case numbers(DecimalMark, areWhole: Bool)
             case words(WordArray)
+            case times(TimeForm)
         }
 
         /// Nil unless it holds numbers.
         var mark: DecimalMark? { if case .success(.numbers(let mark, _)) = content { mark } else { nil } }
+        var time: TimeForm? { if case .success(.times(let form)) = content { form } else { nil } }
+        /// Its numbers in a row of a ``Block``.
+        var width: Int { mark == nil && time == nil ? 0 : length ?? 1 }
     }
 
     fileprivate static let blockRows = 256
@@ -55,13 +59,12 @@ final class TextTable: Sendable {
         guard let index = columns.firstIndex(where: { $0.name == name }) else {
             throw .noArray(path: path, wanted: name, found: names.listed(most: 40))
         }
-        switch try columns[index].content.get() {
-        case .words(let words): return words
-        case .numbers(_, let areWhole):
-            return TextColumn(
-                name: "\(path), column \(name.onOneLine)", kind: areWhole ? .int64 : .float64, table: self,
-                sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
-        }
+        let content = try columns[index].content.get()
+        if case .words(let words) = content { return words }
+        let areWhole = if case .numbers(_, areWhole: true) = content { true } else { false }
+        return TextColumn(
+            name: "\(path), column \(name.onOneLine)", kind: areWhole ? .int64 : .float64, time: columns[index].time,
+            table: self, sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
     }
 
     // MARK: - Opening
@@ -140,6 +143,7 @@ final class TextTable: Sendable {
                 if let coder = coders[cell], let words = try survey.classes(coder, nature, in: place) {
                     return .words(words)
                 }
+                if let form = survey.timeForms(nature).first { return .times(form) }
                 let mark = try survey.mark(common: common, in: place)
                 return .numbers(mark, areWhole: survey.areWhole(mark))
             }
@@ -154,6 +158,13 @@ final class TextTable: Sendable {
                     "\(place): taken for classes, since it has cells such as `\(example.onOneLine)`; if they are quantities, save them without the unit"
                 )
             }
+            if case .success(.times(let form)) = found, form.isDate,
+                Set(survey.timeForms(nature).map { $0.pattern.first(where: \.isLetter) }).count > 1
+            {
+                notes.append(
+                    "\(place): no date tells the day from the month, so 3 February is taken to be "
+                        + "\(form.text(33 * TimeForm.secondsPerDay)); if not, write dates as 1970-02-03")
+            }
             columns.append(Column(name: name, cell: cell, length: survey.vectorLengths.first, content: found))
         }
         if common == nil, layout.separator == UInt8(ascii: ";"), let cell = surveys.compactMap(\.firstInDoubt).first {
@@ -162,7 +173,7 @@ final class TextTable: Sendable {
                     + "thousands, set data.decimalMark to comma")
         }
         (self.columns, self.notes) = (columns, notes)
-        places = columns.map { $0.mark == nil ? 0 : $0.length ?? 1 }.consecutiveRanges
+        places = columns.map(\.width).consecutiveRanges
         dialect = TextDialect(
             separator: layout.separator == TextRecords.noSeparator ? nil : layout.separator, mark: common ?? .point,
             hasNames: layout.names != nil)
@@ -257,14 +268,16 @@ final class TextTable: Sendable {
     private func block(_ index: Int) throws(DatasetError) -> Block {
         let key = BlockKey(table: identity, block: index)
         if let block = Self.blocks.withLock({ $0.blocks[key] }) { return block }
-        let parts = columns.compactMap { column in column.mark.map { (column.cell, column.length, $0) } }
+        let parts = columns.filter { $0.width > 0 }.map { ($0.cell, $0.length, $0.mark ?? .point, $0.time) }
         let content = if let decoded { decoded } else { try FileContent(path: path) }
         var (rows, number, block) = (TextRows(content, layout, from: blockStarts[index]), NumberCell(), Block())
         for _ in 0..<min(Self.blockRows, rowCount - index * Self.blockRows) {
             guard try rows.next() else { throw .truncatedFile(source: path, byteCount: content.count) }
             block.lines.append(rows.records.place.line)
-            for (cell, length, mark) in parts {
-                if let length {
+            for (cell, length, mark, time) in parts {
+                if let time {
+                    block.numbers.append(time.seconds(rows[cell].word) ?? .nan)
+                } else if let length {
                     let numbers = rows.vector(cell).map { number.value($0, mark) ?? .nan }
                     block.numbers += numbers.count == length ? numbers : Array(repeating: .nan, count: length)
                 } else {
@@ -309,6 +322,7 @@ package struct TextDialect: Sendable, Equatable, Codable {
 private struct TextColumn: NumberArray {
     let name: String
     let kind: NumberKind
+    let time: TimeForm?
     let table: TextTable
     let sizes: [Int]
     let places: Range<Int>

@@ -1,12 +1,14 @@
 import DMDFiles
 
-/// A column of words with few different ones. They are classes, and the number of a row is the place of its word among all.
+/// A column of words that are repeated. They are classes, and the number of a row is the place of its word among all.
 struct WordArray: NumberArray {
     let name: String
     let words: [String]?
-    private let codes: [UInt8]
+    /// See ``WordCoder/areClasses``.
+    let areClasses: Bool
+    private let codes: [UInt16]
 
-    let kind = NumberKind.uint8
+    var kind: NumberKind { words?.count ?? 0 > 256 ? .uint16 : .uint8 }
     let firstDimension = FirstDimension.counts
     var sizes: [Int] { [codes.count] }
 
@@ -16,8 +18,9 @@ struct WordArray: NumberArray {
             throw .badArray(name: name, problem: ArrayProblem.manyWords.text)
         }
         let sorted = coder.places.sorted { $0.key < $1.key }
-        var places = [UInt8](repeating: 0, count: sorted.count)
-        for (place, word) in sorted.enumerated() { places[Int(word.value)] = UInt8(place) }
+        var places = [UInt16](repeating: 0, count: sorted.count)
+        for (place, word) in sorted.enumerated() { places[Int(word.value)] = UInt16(place) }
+        areClasses = coder.areClasses
         (self.name, words, codes) = (name, sorted.map(\.key), coder.codes.map { places[Int($0)] })
     }
 
@@ -40,22 +43,28 @@ struct WordArray: NumberArray {
 
 /// Numbers the words of a column as they come.
 struct WordCoder {
-    static let mostWords = 100
+    static let mostWords = 50_000
 
-    fileprivate private(set) var places: [String: UInt8] = [:]
-    fileprivate private(set) var codes: [UInt8] = []
+    fileprivate private(set) var places: [String: UInt16] = [:]
+    fileprivate private(set) var codes: [UInt16] = []
 
     /// True once there are too many different words. Further ones are dropped.
     var isFull: Bool { places.count > Self.mostWords }
 
-    var areClasses: Bool { !isFull && Self.areRepeated(wordCount: places.count, rowCount: codes.count) }
+    var areFew: Bool { places.count <= Field.mostFewClasses }
 
-    /// False for names, which few rows share.
-    static func areRepeated(wordCount: Int, rowCount: Int) -> Bool { rowCount < 20 || 2 * wordCount <= rowCount }
+    /// False for names, which few rows share. Many words are classes if at most a fifth of the filled cells are unique.
+    var areClasses: Bool {
+        guard !isFull, codes.count < 20 || 2 * places.count <= codes.count else { return false }
+        var counts = [Int](repeating: 0, count: places.count)
+        for code in codes { counts[Int(code)] += 1 }
+        if let empty = places[""] { counts[Int(empty)] = 0 }
+        return areFew || 5 * counts.count { $0 == 1 } <= counts.reduce(0, +)
+    }
 
     mutating func add(_ word: String) {
         guard !isFull else { return }
-        if places[word] == nil { places[word] = UInt8(places.count) }
+        if places[word] == nil { places[word] = UInt16(places.count) }
         codes.append(places[word, default: 0])
     }
 

@@ -119,9 +119,10 @@ package struct DistillationStep: Sendable {
     ) -> StudentResult {
         let input = studentInput(draws, networks.student)
         let tape = Tape()
-        let images = sampler(
-            input, call: draws.student.call, condition: draws.condition,
-            .tracked(networks.student, on: tape, gradient: gradient))
+        let images = denoiser.decided(
+            sampler(
+                input, call: draws.student.call, condition: draws.condition,
+                .tracked(networks.student, on: tape, gradient: gradient)))
 
         let matching = draws.matching.map { match(images.value, $0, draws, networks) }
         let adversarial = draws.studentGAN.map { draw in
@@ -260,9 +261,9 @@ package struct DistillationStep: Sendable {
 
     /// The student's images on a critic-only step, without gradient.
     package func images(_ draws: DistillationDraws, _ networks: Networks) -> Tensor {
-        sampler(
-            studentInput(draws, networks.student), call: draws.student.call, condition: draws.condition,
-            .frozen(networks.student)
+        let input = studentInput(draws, networks.student)
+        return denoiser.decided(
+            sampler(input, call: draws.student.call, condition: draws.condition, .frozen(networks.student))
         ).value
     }
 

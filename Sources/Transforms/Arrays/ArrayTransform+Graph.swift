@@ -36,6 +36,7 @@ extension ArrayTransform {
     /// ``decoded(_:conditions:sigmaData:)``, but in the order of the detector.
     func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
         if let bounds { return row.atLeast(bounds.least).atMost(bounds.most) }
+        if let table { return table.decoded(row, conditions, sigmaData: sigmaData) }
         if case .columns(let curves) = scaling {
             return curves.decoded(whitening?.restored(row) ?? row, sigmaData: sigmaData)
         }
@@ -44,7 +45,7 @@ extension ArrayTransform {
         let numbers = energyDependence?.original(standard, energy: energy()) ?? standard
         func cut(_ value: GraphValue) -> GraphValue { threshold.map { value.zero(below: $0) } ?? value }
         switch scaling {
-        case .columns: preconditionFailure("ArrayTransform: curves work in float64")
+        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
         case .linear, .unchanged: return cut(numbers)
         case .logarithm(let floor):
             return cut(numbers.exponentialMinus1 * floor)

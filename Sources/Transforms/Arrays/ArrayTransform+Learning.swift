@@ -13,13 +13,15 @@ extension ArrayTransform {
     ///
     /// A `whitening` above 0 is the strength of ``Whitening``, for the kinds that do not divide an energy.
     ///
+    /// ``Kind/table`` takes the `layout`, or else finds one in the sample. Its rows may have gaps.
+    ///
     /// With `isEarlier`, it is the transform that versions up to 4662535 have learnt, to the bit. It knows neither the nature of
     /// a column nor the order of axes.
     ///
     /// Throws: `ArrayFault` if the values cannot be scaled in this way, with the number of an example in the sample.
     package init(
         _ kind: Kind, sizes: [Int], fields: Fields, detector: Detector? = nil, sample: [Row], count: Int? = nil,
-        whitening strength: Double = 0, isEarlier: Bool = false,
+        whitening strength: Double = 0, layout: TableLayout? = nil, isEarlier: Bool = false,
         all: ((_ needsValues: Bool, _ visit: (Row) -> Void) throws -> Void)? = nil
     ) throws {
         precondition(detector != nil || !kind.dividesEnergy, "ArrayTransform: \(kind) without a detector")
@@ -66,6 +68,13 @@ extension ArrayTransform {
             (scaling, values, energyDependence) = Self.division(
                 kind, of: cells, energies: sample.map { Float($0.conditions[0]) }, conditions: learnConditions().rows,
                 in: detector)
+        } else if kind == .table {
+            let coding = try TableCoding(
+                layout ?? TableLayout(fields, rows: sample), fields: fields.values, sample: sample.map(\.values),
+                count: count ?? sample.count, whitening: strength
+            ) { try survey(needsValues: true, visit: $0) }
+            (scaling, values) = (.table(coding), Spread(width: coding.layout.width))
+            (threshold, negligible, energyDependence) = (nil, nil, nil)
         } else if isEarlier {
             let examples = sample.map { $0.values.map { Float($0) } }
             if let number = examples.firstIndex(where: { !$0.allSatisfy(\.isFinite) }) {
@@ -160,7 +169,8 @@ extension ArrayTransform {
             let numbers = unwhitened(row.values, conditions: row.conditions, number: number, sigmaData: sigmaData)
             guard numbers.allSatisfy(\.isFinite) else { throw ArrayFault(.beyondFloat32, example: number) }
             all.append(whitening?.whitened(numbers) ?? numbers)
-            guard checksWayBack else { continue }
+            // The rules of a table may rightly change a rare row.
+            guard checksWayBack, table == nil else { continue }
             let back = decoded(unwhitened: numbers, conditions: row.conditions, sigmaData: sigmaData)
             if case .columns(let curves) = scaling {
                 guard let cell = curves.firstLost(of: inDetectorOrder(row.values), in: inDetectorOrder(back)) else {

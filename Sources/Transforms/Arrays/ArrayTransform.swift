@@ -12,6 +12,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package enum Scaling: Sendable, Equatable, Codable {
         /// Each number has its own curve.
         case columns(ColumnCurves)
+        /// The numbers are different quantities, among them classes, times and gaps.
+        case table(TableCoding)
         /// The values are energies in parts of a detector: ``EnergyShares``.
         case shares(parts: [Int])
         /// The same numbers by their ranks, which are standard normal already.
@@ -24,7 +26,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
 
     /// How a configuration names the scaling.
     package enum Kind: String, Sendable, CaseIterable {
-        case auto, linear, log, pixels, shares, sharesByEnergy, quantiles
+        case auto, table, linear, log, pixels, shares, sharesByEnergy, quantiles
         case unchanged = "none"
 
         /// True if the networks learn how a detector's parts share the energy of a particle.
@@ -112,6 +114,9 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         if case .quantiles(let quantiles) = scaling, quantiles.drawsLayers { quantiles } else { nil }
     }
 
+    /// Nil unless the examples are coded as the rows of a table. Only these can have gaps, which are NaN.
+    package var table: TableCoding? { if case .table(let coding) = scaling { coding } else { nil } }
+
     /// What unchanged values are clipped to; nil for other transforms.
     package var bounds: (least: Float, most: Float)? {
         if case .unchanged(let levels) = scaling { (levels.least, levels.most) } else { nil }
@@ -121,7 +126,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package var standardises: Bool {
         switch scaling {
         case .columns(let curves): !curves.arePixels && mask == nil
-        case .unchanged: false
+        case .unchanged, .table: false
         case .shares, .quantiles, .linear, .logarithm: true
         }
     }
@@ -139,14 +144,14 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// True if the first condition is the energy that the values share.
     package var dividesEnergy: Bool {
         switch scaling {
-        case .columns, .unchanged, .linear, .logarithm: false
+        case .columns, .table, .unchanged, .linear, .logarithm: false
         case .shares, .quantiles: true
         }
     }
 
     /// True if float32 would change some values, or some conditions, of the data.
     package var needsFloat64: (values: Bool, conditions: Bool) {
-        var values = false
+        var values = table?.needsFloat64 ?? false
         if case .columns(let curves) = scaling, let fields = fields?.values {
             let areNarrow = inDetectorOrder(fields.flatMap { [Bool](repeating: $0.kind.fitsFloat32, count: $0.width) })
             values = areNarrow.indices.contains { !areNarrow[$0] && curves.needsFloat64(column: $0) }
@@ -161,6 +166,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         return (0..<conditionCount).map { index in
             ConditionLimits(
                 name: names?[index].name ?? "condition \(index)", words: names?[index].field.words,
+                time: names?[index].field.time,
                 conditionColumns?[index],
                 needsPositive: areLogarithms[places[index].lowerBound] || index == 0 && dividesEnergy)
         }
@@ -206,6 +212,9 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         case .unchanged, .linear, .logarithm: break
         case .columns(let curves):
             guard curves.fits(width: width), whitening?.fits(width: width) ?? true else { return false }
+        case .table(let coding):
+            guard coding.fits(width: width, conditionCount: conditionCount) else { return false }
+            valueCount = coding.gapMarks.count
         case .shares(let parts):
             valueCount -= 1 + parts.count
             guard parts.allSatisfy({ 1...width ~= $0 }), parts.reduce(0, +) == valueCount else { return false }
@@ -253,6 +262,7 @@ extension ArrayTransform {
     func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
         let example = inDetectorOrder(example)
         if case .unchanged = scaling { return example.map { Float($0) } }
+        if let table { return table.encoded(example, number: number, sigmaData: sigmaData) }
         if case .columns(let curves) = scaling {
             let numbers = curves.encoded(example, number: number, sigmaData: sigmaData)
             return mask?.cleared(numbers, conditions) ?? numbers
@@ -289,7 +299,7 @@ extension ArrayTransform {
     /// Numbers after the scaling, but before all get the same mean and deviation.
     static func scaled(_ example: [Float], _ scaling: Scaling, energy: Float, hasRoots: Bool) -> [Float] {
         switch scaling {
-        case .columns: preconditionFailure("ArrayTransform: curves work in float64")
+        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
         case .linear, .unchanged: return example
         case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
         case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
@@ -356,6 +366,7 @@ extension ArrayTransform {
 
     private func unscaled(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
+        if let table { return table.decoded(row, conditions: conditions, sigmaData: sigmaData) }
         let cells =
             if case .columns(let curves) = scaling {
                 curves.decoded(row, sigmaData: sigmaData)
@@ -373,7 +384,7 @@ extension ArrayTransform {
         let numbers = energyDependence?.original(standard, energy: energy) ?? standard
         func cut(_ value: Float) -> Float { threshold.map { value < $0 ? 0 : value } ?? value }
         switch scaling {
-        case .columns: preconditionFailure("ArrayTransform: curves work in float64")
+        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
         case .linear, .unchanged: return numbers.map(cut)
         case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
         case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy)

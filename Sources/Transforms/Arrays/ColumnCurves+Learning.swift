@@ -19,14 +19,10 @@ extension ColumnCurves {
         }
         var surveys = sample[0].indices.map { column in
             let sorted = sorted(column)
-            var scale = ColumnScale(sorted: sorted)
             let tally = Tally(sorted)
-            let goesByRanks = isRow && (kind == .auto || tally.isClosed || 100 * tally.zeroCount >= sorted.count)
-            guard goesByRanks else { return Survey(scale: scale, ranks: []) }
-            // A column with both signs passes through 0, and comes as near to it as chance has it.
-            let sizes = sorted.map(abs).filter { $0 > 0 }.sorted()
-            let hasSigns = sorted[0] < 0 && sorted[sorted.count - 1] > 0
-            if !sizes.isEmpty { scale.leastSize = sizes[hasSigns ? sizes.count / 100 : 0] }
+            let goesByRanks = isRow && (kind == .auto || tally.isClosed() || 100 * tally.zeroCount >= sorted.count)
+            guard goesByRanks else { return Survey(scale: ColumnScale(sorted: sorted), ranks: []) }
+            let scale = ColumnScale(ranking: sorted)
             return Survey(scale: scale, ranks: tally.segments(scale))
         }
         try all { example in for column in surveys.indices { surveys[column].add(example[column]) } }
@@ -53,6 +49,29 @@ extension ColumnCurves {
                 ? survey.standardised(column(), sample: values, count: count) : survey.ranked(count: count)
             segments += own
             columns.append(column())
+        }
+        (self.columns, self.segments) = (Packed(columns), Packed(segments))
+    }
+
+    /// A curve of ranks for each of some `samples`, which are a `fraction` of the values that `all` visits. It keeps rarer repeated values
+    /// than those of arrays do.
+    init(ranking samples: [[Double]], fraction: Double, all: (_ visit: (_ column: Int, Double) -> Void) throws -> Void)
+        rethrows
+    {
+        var surveys = samples.map { values in
+            let sorted = values.sorted()
+            let scale = ColumnScale(ranking: sorted)
+            return Survey(scale: scale, ranks: Tally(sorted).segments(scale, mostValues: Tally.mostListed))
+        }
+        try all { surveys[$0].add($1) }
+        var (columns, segments) = ([Column](), [Segment]())
+        for (survey, values) in zip(surveys, samples) {
+            let first = Int32(segments.count)
+            segments += survey.ranked(count: Int(Double(values.count) / fraction) + survey.uncovered.count)
+            columns.append(
+                Column(
+                    first: first, last: Int32(segments.count - 1), stepsPerUnit: survey.rounding.stepsPerUnit, floor: 0,
+                    scale: survey.scale))
         }
         (self.columns, self.segments) = (Packed(columns), Packed(segments))
     }
@@ -98,14 +117,17 @@ extension ArrayTransform {
     package static let whiteInSigmaData = 2.0
 }
 
-private typealias Segment = ColumnCurves.Segment
+typealias Segment = ColumnCurves.Segment
 
 /// The least distance between two z that must stay apart. float32 moves a z by less than a twentieth of it.
 private let clearance = 1e-5
 
 /// The different values of a column's sample, ascending, and how often each occurs.
-private struct Tally {
-    private var values: [Double] = [], counts: [Int] = []
+struct Tally {
+    /// The most values that a column of a table keeps one by one.
+    static let mostListed = 1000
+
+    private(set) var values: [Double] = [], counts: [Int] = []
     private let total: Int
 
     init(_ sorted: [Double]) {
@@ -123,8 +145,8 @@ private struct Tally {
 
     /// True if the column has few values, and hardly any others are to be expected: classes, codes, small counts. The share of
     /// those that occur once estimates the chance of a new one (Good 1953).
-    var isClosed: Bool {
-        values.count <= 100 && 20 * zip(values, counts).count { $0 != 0 && $1 == 1 } <= total - zeroCount
+    func isClosed(mostValues: Int = 100) -> Bool {
+        values.count <= mostValues && 20 * zip(values, counts).count { $0 != 0 && $1 == 1 } <= total - zeroCount
     }
 
     /// The curve on which each value has the z of its rank among standard normal numbers.
@@ -132,8 +154,8 @@ private struct Tally {
     /// A value that is often repeated gets a flat segment as wide as its share. Between those, the fewest straight segments
     /// follow the ranks as closely as chance knows them (Douglas and Peucker 1973). A step is left out if it is so steep that the
     /// rounding of a z would move the values at its ends.
-    func segments(_ scale: ColumnScale) -> [Segment] {
-        let (isClosed, total) = (isClosed, Double(total))
+    func segments(_ scale: ColumnScale, mostValues: Int = 100) -> [Segment] {
+        let (isClosed, total) = (isClosed(mostValues: mostValues), Double(total))
         var (below, last) = (0.0, -Double.infinity)
         func next(rank: Double) -> Double {
             last = max(last + clearance, NormalDistribution.quantile(min(total - 0.25, max(0.25, rank)) / total))
@@ -141,7 +163,7 @@ private struct Tally {
         }
         var (segments, run) = ([Segment](), [(z: Double, value: Double)]())
         for (value, count) in zip(values, counts.map(Double.init)) {
-            if isClosed || value == 0 || count >= max(5, total / 200) {
+            if isClosed || value == 0 || count >= max(5, total / Double(2 * mostValues)) {
                 segments += straightened(run, scale)
                 run = []
                 segments.append(
@@ -183,7 +205,7 @@ private struct Tally {
 }
 
 /// The coarsest step of up to six decimals of which all values are multiples, in float64 or in float32.
-private struct Rounding {
+struct Rounding {
     private var steps = 1.0, largestSize = 0.0
 
     private static let divisors = (0...6).flatMap { twos in
@@ -192,6 +214,8 @@ private struct Rounding {
 
     /// See ``ColumnCurves/Column/stepsPerUnit``. float64 must be able to count the steps.
     var stepsPerUnit: Double { steps > 1 && largestSize * steps > 0x1p50 ? 0 : steps }
+
+    init(_ values: [Double] = []) { for value in values { add(value) } }
 
     mutating func add(_ value: Double) {
         func fits(_ steps: Double) -> Bool {
@@ -211,7 +235,7 @@ private struct Survey {
     let ranks: [Segment]
     private(set) var rounding = Rounding()
     /// The values that no segment of `ranks` has.
-    private var uncovered: Set<Double> = []
+    private(set) var uncovered: Set<Double> = []
     private(set) var least = Double.infinity, most = -Double.infinity
     /// The values next to 0.
     private var leastPositive = Double.infinity, mostNegative = -Double.infinity

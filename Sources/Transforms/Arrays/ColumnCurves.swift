@@ -83,19 +83,21 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
 
     /// The numbers that a network learns for the example with this `number`. They have the deviation `sigmaData`.
     func encoded(_ example: [Double], number: Int, sigmaData: Float) -> [Float] {
-        let random = RandomStream(seed: 1, purpose: .latentNoise)
-        return columns.numbers.indices.map { index in
-            let (column, value) = (columns.numbers[index], example[index])
-            let chance = Double(random.uniform(step: index, sample: number))
-            func encoded(_ value: Double) -> Float {
-                Float(z(of: value, in: column, chance: chance) * Double(sigmaData))
-            }
-            guard column.stepsPerUnit > 0 else { return encoded(value) }
-            // A rounded number stands for all that are rounded to it, if float32 can tell these from their neighbours.
-            let spread = encoded(value + (chance - 0.5) / column.stepsPerUnit)
-            let back = self.value(at: Double(spread) / Double(sigmaData), in: column)
-            return column.rounded(back) == column.rounded(value) ? spread : encoded(value)
+        columns.numbers.indices.map { encoded(example[$0], at: $0, number: number, sigmaData: sigmaData) }
+    }
+
+    /// The same for the column at one place.
+    func encoded(_ value: Double, at index: Int, number: Int, sigmaData: Float) -> Float {
+        let column = columns.numbers[index]
+        let chance = Double(RandomStream(seed: 1, purpose: .latentNoise).uniform(step: index, sample: number))
+        func encoded(_ value: Double) -> Float {
+            Float(z(of: value, in: column, chance: chance) * Double(sigmaData))
         }
+        guard column.stepsPerUnit > 0 else { return encoded(value) }
+        // A rounded number stands for all that are rounded to it, if float32 can tell these from their neighbours.
+        let spread = encoded(value + (chance - 0.5) / column.stepsPerUnit)
+        let back = self.value(at: Double(spread) / Double(sigmaData), in: column)
+        return column.rounded(back) == column.rounded(value) ? spread : encoded(value)
     }
 
     func decoded(_ row: [Float], sigmaData: Float) -> [Double] {
@@ -192,16 +194,20 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         }
     }
 
-    /// ``decoded(_:sigmaData:)`` as operations that other programs do, in float64.
-    func decoded(_ row: GraphValue, sigmaData: Float) -> GraphValue {
+    /// ``decoded(_:sigmaData:)`` as operations that other programs do, in float64. With `chosen`, each number
+    /// goes by the curve at that place.
+    func decoded(_ row: GraphValue, columns chosen: GraphValue? = nil, sigmaData: Float) -> GraphValue {
         let (columns, segments, graph) = (columns.numbers, segments.numbers, row.graph)
         let z = row.converted(toFloat64: true) / sigmaData
+        func each(_ number: (Column) -> Double) -> GraphValue {
+            let all = graph.constant(float64: columns.map(number))
+            return chosen.map { all[$0] } ?? all
+        }
         // A binary search in each column's segments.
-        var place = graph.constant(float64: columns.map { Double($0.first) })
-        let (last, boundaries) = (columns.map { Double($0.last) }, segments.indices.map(boundary))
+        var place = each { Double($0.first) }
         let longest = columns.map { $0.places.count - 1 }.max() ?? 0
         if longest > 0 {
-            let (last, boundaries) = (graph.constant(float64: last), graph.constant(float64: boundaries))
+            let (last, boundaries) = (each { Double($0.last) }, graph.constant(float64: segments.indices.map(boundary)))
             for bit in (0..<Int.bitWidth - longest.leadingZeroBitCount).reversed() {
                 let next = (place + Float(1 << bit)).atMost(last)
                 place = (z - boundaries[next]).step.choosing(next, else: place)
@@ -217,15 +223,15 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
         let share = ((z - start) * inverseWidth).atLeast(0).atMost(1)
         var value = first + span * share
         if columns.contains(where: { $0.floor > 0 }) {
-            let isWarped = graph.constant(float64: columns.map { $0.floor > 0 ? 1 : 0 })
+            let isWarped = each { $0.floor > 0 ? 1 : 0 }
             let exponent = (value * isWarped).absolute
-            let size = graph.constant(float64: columns.map(\.floor)) * (exponent.exponential - 1)
+            let size = each(\.floor) * (exponent.exponential - 1)
             value = isWarped.choosing(value.step.choosing(size, else: size * -1), else: value)
         }
         if columns.contains(where: { $0.stepsPerUnit > 0 }) {
-            let steps = graph.constant(float64: columns.map { max(1, $0.stepsPerUnit) })
+            let steps = each { max(1, $0.stepsPerUnit) }
             let rounded = (value * steps + 0.5).floor / steps
-            value = graph.constant(float64: columns.map { min(1, $0.stepsPerUnit) }).choosing(rounded, else: value)
+            value = each { min(1, $0.stepsPerUnit) }.choosing(rounded, else: value)
         }
         return value.atLeast(low).atMost(high)
     }
@@ -263,6 +269,15 @@ package struct ColumnScale: Sendable, Equatable, BitwiseCopyable {
         let distinct = sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { sorted[$0] }
         centre = distinct[distinct.count / 2]
         spread = distinct[3 * distinct.count / 4] - distinct[distinct.count / 4]
+    }
+
+    /// That of a column that goes by its ranks, in which small values keep their digits.
+    init(ranking sorted: [Double]) {
+        self.init(sorted: sorted)
+        // A column with both signs passes through 0, and comes as near to it as chance has it.
+        let sizes = sorted.map(abs).filter { $0 > 0 }.sorted()
+        let hasSigns = sorted[0] < 0 && sorted[sorted.count - 1] > 0
+        if !sizes.isEmpty { leastSize = sizes[hasSigns ? sizes.count / 100 : 0] }
     }
 
     /// The size of the differences that matter at a value.

@@ -1,4 +1,4 @@
-import DMDFiles
+package import DMDFiles
 import DMDModels
 import Foundation
 
@@ -121,6 +121,8 @@ package struct ConditionLimits: Sendable {
     package let name: String
     /// Its classes; nil for a number.
     package let words: [String]?
+    /// How the data write it, if it is a date, a time or a duration.
+    package let time: TimeForm?
     let classCount: Int?
     /// The range of the data; nil in the files of versions that did not store it.
     package let range: ClosedRange<Double>?
@@ -130,13 +132,13 @@ package struct ConditionLimits: Sendable {
     let known: ClosedRange<Double>
 
     /// `needsPositive` is true if the transform takes its logarithm, or divides by it.
-    init(name: String, words: [String]?, _ column: ConditionColumn?, needsPositive: Bool) {
+    init(name: String, words: [String]?, time: TimeForm?, _ column: ConditionColumn?, needsPositive: Bool) {
         let largest = Double.greatestFiniteMagnitude
         let (least, most) = (column?.least ?? -largest, column?.most ?? largest)
         let smallest = column?.needsFloat64 == true ? .leastNormalMagnitude : Double(Float.leastNormalMagnitude)
         let low = needsPositive || column?.form == .logarithm ? smallest : least >= 0 && most > 0 ? 0 : -largest
         (self.name, self.words, classCount) = (name, words, column?.classCount ?? words?.count)
-        range = column.map { $0.least...$0.most }
+        (self.time, range) = (time, column.map { $0.least...$0.most })
         usable = classCount.map { 0...max(0, Double($0) - 1) } ?? low...max(low, most <= 0 && least < 0 ? 0 : largest)
         /// The data only come near the ends of what was simulated. A caller's float32 is rounded.
         func margin(_ end: Double) -> Double {
@@ -150,7 +152,7 @@ package struct ConditionLimits: Sendable {
     /// What the data have: `energy from 1000 to 99980`, or `particle: 0 = e-, 1 = gamma`.
     package var text: String {
         if let words { return "\(name.onOneLine): " + words.enumerated().map { "\($0) = \($1)" }.listed(most: 100) }
-        return name.onOneLine + (range.map { " " + NumberText.range($0) } ?? "")
+        return name.onOneLine + (range.map { " " + (time?.text($0) ?? NumberText.range($0)) } ?? "")
     }
 
     /// Why a number cannot be used; nil if it can.
@@ -165,6 +167,6 @@ package struct ConditionLimits: Sendable {
 
     /// Says that the data do not have a number; nil if they do.
     package func doubt(about value: Double) -> String? {
-        known.contains(value) ? nil : "the data have \(text), not \(NumberText.round(value))"
+        known.contains(value) ? nil : "the data have \(text), not \(time?.text(value) ?? NumberText.round(value))"
     }
 }

@@ -50,7 +50,8 @@ extension StudentGraph {
             }
             values = values.converted(toFloat64: isFloat64 || needsFloat64.values)
         }
-        var isRefused = areFinite.anyIsZero.atLeast(values.isFinite.anyIsZero)
+        var isRefused = areFinite.anyIsZero
+        if transform.table?.hasGaps != true { isRefused = isRefused.atLeast(values.isFinite.anyIsZero) }
         status = isRefused
         if let check {
             isRefused = isRefused.atLeast(check.isRefused)
@@ -77,8 +78,12 @@ extension StudentGraph {
             let level = form.calls[call].time
             // The files of an `mlp` keep the bytes that released versions wrote.
             let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
-            return mlp?.output(input, noiseLevel: level, conditions: known, weights)
+            let own =
+                mlp?.output(input, noiseLevel: level, conditions: known, weights)
                 ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
+            return own.map {
+                denoiser.classEntries?.output($0, input: input, form.calls[call], sigma: form.sigmas[call]) ?? $0
+            }
         }
         let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output) { _, examples in
             // Clipping alone would turn a NaN into a bound, and hide it from the status.
@@ -89,6 +94,22 @@ extension StudentGraph {
         }
         guard let made, let drawn else { return made }
         return [drawn.numbers * Float(network.sigmaData), made].joined()
+    }
+}
+
+extension ClassEntries {
+    /// The output with which the formula of a `call` gives the denoised entries.
+    fileprivate func output(_ own: GraphValue, input: GraphValue, _ call: StudentForm.Call, sigma: Float) -> GraphValue
+    {
+        let (entries, lengths) = (first..<own.count, choices.map(\.count))
+        let (x, gain) = (input[entries] / call.input, height / (sigma * sigma))
+        let owners = choices.enumerated().flatMap { choice, places in places.map { _ in choice } }
+        let offsets: [Float] = zip(logShares, shares).map { $0 + gain * height * $1 }
+        let logits = own[entries] + x * gain + offsets
+        let weights = (logits - logits.reduced(.maximum, lengths: lengths)[owners]).exponential
+        let denoised = (weights / weights.reduced(.sum, lengths: lengths)[owners] - shares) * height
+        let changed = (denoised - x * call.skip) / call.output
+        return first == 0 ? changed : [own[0..<first], changed].joined()
     }
 }
 

@@ -45,7 +45,8 @@ extension DataSurvey {
                 findings.append("a run leaves out the columns without a name")
             }
             if ranges.contains(where: { $0.broken.first != nil }) {
-                findings.append("a run refuses missing numbers: fill them, or leave out their rows or columns")
+                findings.append(
+                    "a run learns where numbers are missing, but refuses infinite ones, and gaps in a condition")
             }
         }
         self.init(findings: findings + contents.closed + notes)
@@ -77,8 +78,8 @@ extension DataSurvey {
             } ?? ""
         }
         // Most arrays have zeros nearly everywhere or nowhere, such as hits and energies.
-        let isOdd = 100 * numbers.notPositive.count <= array.count
-        return NumberText.range(numbers.bounds)
+        let isOdd = array.time == nil && 100 * numbers.notPositive.count <= array.count
+        return (array.time?.text(numbers.bounds) ?? NumberText.range(numbers.bounds))
             + note(numbers.broken, "missing or infinite numbers")
             + (isOdd ? note(numbers.notPositive, "numbers that are not above 0") : "")
     }

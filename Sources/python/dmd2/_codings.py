@@ -13,8 +13,8 @@ from ._messages import BAD_DATA, Error, listed, warn
 from ._types import Array, Data
 from ._values import from_json, to_json
 
-# The limit of `dmd2`: see WordArray.swift.
-MOST_CLASSES = 100
+# The limits of `dmd2`: see WordArray.swift.
+FEW_CLASSES, MOST_CLASSES = 100, 50_000
 
 
 class Unlearnable(Error):
@@ -49,7 +49,8 @@ class Numbers:
     def encode(self, values: Data, name: str) -> Array:
         if str(getattr(values, "dtype", None)) == self.dtype:
             with suppress(TypeError, ValueError):  # dmd2 names what is no number
-                return np.atleast_1d(np.asarray(values, self.stored_dtype))
+                filled = values.astype(float) if getattr(values, "hasnans", False) else values
+                return np.atleast_1d(np.asarray(filled, self.stored_dtype))
         return plain(values, name)
 
     def decode(self, array: Array) -> Data:
@@ -111,7 +112,7 @@ class Classes:
 
 @dataclass
 class Times:
-    """Dates or durations, as the number of steps since the first. The step is the longest that reaches all of them."""
+    """Dates or durations, which `dmd2` gets without their zone. The step is the longest that reaches all of them."""
 
     dtype: str
     first: Data
@@ -119,12 +120,18 @@ class Times:
 
     def encode(self, values: Data, name: str) -> Array:
         try:
-            return ((_typed(_series(values), self.dtype) - from_json(self.first)) / from_json(self.step)).to_numpy()
+            return _on_the_clock(_typed(_series(values), self.dtype)).to_numpy()
         except (TypeError, ValueError) as failure:
             raise Error(f"{name} takes values of the type {self.dtype}: {failure}", BAD_DATA) from failure
 
     def decode(self, array: Array) -> Data:
-        return _typed(from_json(self.first) + _series(array) * from_json(self.step), self.dtype)
+        import pandas
+
+        first, step = from_json(self.first), from_json(self.step)
+        times = first + (_series(array) - first).dt.round(step)
+        if zone := getattr(pandas.api.types.pandas_dtype(self.dtype), "tz", None):
+            times = times.dt.tz_localize(zone, ambiguous=np.ones(len(times), bool), nonexistent="shift_forward")
+        return _typed(times, self.dtype)
 
 
 Coding: TypeAlias = Plain | Numbers | Classes | Times
@@ -153,16 +160,18 @@ def coding_of_column(column: Data, name: str, has_model: bool) -> Coding:
         return _coding_of_objects(column, name, has_model)
     if missing_count and kind == "boolean":
         return _coding_of_objects(column, name, has_model)
-    if missing_count:
+    if missing_count and has_model:
         raise Error(
             f"the column {name} has {missing_count} missing numbers, first at the index {column.isna().idxmax()}; "
-            "use fillna or dropna, or astype('category') if it holds classes",
+            "use fillna or dropna",
             BAD_DATA,
         )
+    if missing_count:
+        return Numbers(str(column.dtype), "float32" if str(column.dtype).lower() == "float32" else "float64")
     stored = np.asarray(column.infer_objects(), getattr(column.dtype, "numpy_dtype", None))
     # float64 would round such numbers to others.
     is_long = kind == "integer" and max(int(column.max()), -int(column.min())) > 2**53
-    if is_long and not has_model and _are_classes(column.nunique(), len(column)):
+    if is_long and not has_model and _are_few_classes(column.nunique(), len(column)):
         return _coding_of_objects(column, name, has_model)
     return Numbers(str(column.dtype), "float64" if stored.dtype == object else stored.dtype.name)
 
@@ -177,29 +186,29 @@ def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
     categories = column.cat.categories if str(column.dtype) == "category" else None
     if categories is not None:
         values.sort(key=lambda value: -1 if value is None else categories.get_loc(value))
+    are_times = str(column.dtype).startswith(("datetime64", "timedelta64"))
     codes: list[Data]
     if has_model:
         codes = list(map(to_json, values))
         if not all(isinstance(code, (int, float)) for code in codes):
             raise Error(f"{name} has {listed(values, 3)}; give the numbers that the model saw in training", BAD_DATA)
-    elif _are_classes(len(values), len(column)):
+    elif _are_few_classes(len(values), len(column)) or not are_times and _are_many_classes(column):
         codes = distinct("(missing)" if x is None else str(x).replace("\0", "").strip()[:80] or '""' for x in values)
     elif categories is not None:
         warn(
-            f"the {len(values)} categories of {name} are too many to be classes, so their places in its order are "
+            f"the {len(values)} categories of {name} are too rare to be classes, so their places in its order are "
             "learnt as numbers, and neighbours get mixed up; join rare ones"
         )
         codes = list(range(len(values)))
-    elif str(column.dtype).startswith(("datetime64", "timedelta64")):
-        if column.hasnans:
-            raise Unlearnable(f"the column {name} has missing times; use fillna or dropna", BAD_DATA)
-        spans = (column - column.min()).to_numpy()
+    elif are_times:
+        times = _on_the_clock(column.dropna())
+        spans = (times - times.min()).to_numpy()
         step = pandas.Timedelta(np.gcd.reduce(spans.view(np.int64)).astype(spans.dtype))
-        return Times(str(column.dtype), to_json(column.min()), to_json(step))
+        return Times(str(column.dtype), to_json(times.min()), to_json(step))
     else:
         raise Unlearnable(
-            f"the column {name} has {len(values)} different values, too many to be classes (at most {MOST_CLASSES}, "
-            "and half as many as rows); convert it with pandas.to_numeric, pandas.to_datetime or astype('category')",
+            f"the column {name} has {len(values)} different values, too many to be classes, as names and "
+            "identifiers do; otherwise convert it with pandas.to_numeric, pandas.to_datetime or astype('category')",
             BAD_DATA,
         )
     stored = list(map(to_json, values))
@@ -208,8 +217,19 @@ def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
     return Classes(str(categories.dtype), stored, codes, list(map(to_json, categories)), bool(column.cat.ordered))
 
 
-def _are_classes(value_count: int, row_count: int) -> bool:
-    return value_count <= MOST_CLASSES and (row_count < 20 or 2 * value_count <= row_count)
+def _are_few_classes(value_count: int, row_count: int) -> bool:
+    return value_count <= FEW_CLASSES and (row_count < 20 or 2 * value_count <= row_count)
+
+
+def _are_many_classes(column: Data) -> bool:
+    """At most a fifth of the filled cells may be unique."""
+    counts = np.bincount(column.dropna().factorize()[0])
+    is_short = len(counts) + column.hasnans <= min(MOST_CLASSES, len(column) // 2)
+    return bool(is_short and 5 * (counts == 1).sum() <= counts.sum())
+
+
+def _on_the_clock(times: Data) -> Data:
+    return times.dt.tz_localize(None) if getattr(times.dtype, "tz", None) else times
 
 
 def _factorized(column: Data) -> tuple[Array, list[Data]]:

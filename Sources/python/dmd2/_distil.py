@@ -7,7 +7,7 @@ from ._export import check_module
 from ._folder import Folder, recorded
 from ._guidance import guidance_keys
 from ._inputs import Inputs, is_path
-from ._messages import Error, listed
+from ._messages import BAD_DATA, Error, listed
 from ._programs import assignments, command
 from ._schedule import schedule_text
 from ._student import Student
@@ -91,6 +91,8 @@ def distil(
     """
     if data is None and shape is None and samples is None:
         model, data = None, model
+    if is_path(data) and Path(data).suffix.lower() == ".parquet":
+        data = _read_parquet(data)
     settings = dict(settings or {})
     inputs = Inputs(model, data, conditions, features, unconditional, shape, samples, minutes, progress)
     _check_arguments(inputs, prediction, settings)
@@ -106,6 +108,17 @@ def distil(
         options = [f"--minutes={inputs.minutes_of_run}", f"--calls={calls}", *["--fresh"] * fresh]
         command("run", source, *options, *assignments(keys | {"run.folder": home.run}), shows_progress=progress)
     return Student(home.run)
+
+
+def _read_parquet(path: PathName) -> Data:
+    try:
+        import pandas
+
+        return pandas.read_parquet(path)
+    except ImportError as failure:
+        raise Error("a Parquet file is read through pandas and pyarrow; install them") from failure
+    except (OSError, ValueError) as failure:
+        raise Error(f"{path} cannot be read as Parquet: {failure}", BAD_DATA) from failure
 
 
 def _check_arguments(inputs: Inputs, prediction: str | None, settings: Mapping[str, object]) -> None:

@@ -1,0 +1,211 @@
+import DMDDiffusion
+import DMDFiles
+import DMDTensors
+import Foundation
+
+/// Turns the rows of a table into the numbers of their ``TableLayout``, and any such numbers into a row that the table could have.
+package struct TableCoding: Sendable, Equatable, Codable {
+    package let layout: TableLayout
+    /// For each column, a number a little below its values, which stands for a gap where NaN cannot. Nil if it has no gaps.
+    package let gapMarks: [Double?]
+    let needsFloat64: Bool
+    /// One for each piece of each quantity.
+    private let curves: ColumnCurves
+    /// The first curve of each quantity.
+    private let firstCurves: [Int]
+    /// The share of the rows in each piece, by the places of the curves.
+    private let shares: Packed<Float>
+    /// Of the numbers, not of the entries for pieces.
+    private var whitening: Whitening?
+
+    private static let height = ClassEntries.heightInSigmaData
+    /// Entries are cut to this size, and an excluded piece loses more than their range.
+    private static let largestEntry: Float = 100, penalty: Float = 1000
+
+    /// Learns the curves from `sample`, and their ends from all `count` rows, which `all` visits.
+    init(
+        _ layout: TableLayout, fields: [Field], sample: [[Double]], count: Int, whitening strength: Double,
+        all: (_ visit: ([Double]) -> Void) throws -> Void
+    ) rethrows {
+        let ranges = layout.quantities.map(\.pieces.count).consecutiveRanges
+        let pieces = layout.quantities.flatMap(\.pieces)
+        func forEachValue(of row: [Double], _ visit: (_ curve: Int, _ value: Double) -> Void) {
+            let numbers = layout.rules.quantities(of: row)
+            for (quantity, own) in zip(layout.quantities, ranges) {
+                let value = numbers[quantity.place]
+                let curve = own.lowerBound + quantity.piece(of: value)
+                if pieces[curve].contains(value) { visit(curve, value) }
+            }
+        }
+        var values = pieces.map { _ in [Double]() }
+        for row in sample { forEachValue(of: row) { values[$0].append($1) } }
+        // Only held-out rows have some pieces.
+        var bounds = [ClosedRange<Double>?](repeating: nil, count: layout.rules.columnCount)
+        var hasGaps = bounds.map { _ in false }
+        try all { row in
+            forEachValue(of: row) { if values[$0].isEmpty { values[$0] = [$1] } }
+            for (column, value) in row.enumerated() where bounds[column]?.contains(value) != true {
+                hasGaps[column] = hasGaps[column] || value.isNaN
+                guard !value.isNaN else { continue }
+                bounds[column] =
+                    min(value, bounds[column]?.lowerBound ?? value)...max(value, bounds[column]?.upperBound ?? value)
+            }
+        }
+        let samples = zip(values, pieces).map { $0.isEmpty ? [$1.lowerBound] : $0 }
+        curves = try ColumnCurves(ranking: samples, fraction: Double(sample.count) / Double(count)) { visit in
+            try withoutActuallyEscaping(visit) { visit in try all { forEachValue(of: $0, visit) } }
+        }
+        var known = layout.classShares.makeIterator()
+        shares = Packed(layout.quantities.flatMap { $0.entryCount > 0 ? known.next() ?? [] : [1] })
+        (self.layout, firstCurves) = (layout, ranges.map(\.lowerBound))
+        gapMarks = zip(bounds, hasGaps).map { range, hasGaps in
+            let (least, most) = (range?.lowerBound ?? 0, range?.upperBound ?? 0)
+            return hasGaps ? least - (most > least ? (most - least) / 10 : max(1, abs(least))) : nil
+        }
+        needsFloat64 = fields.columns.enumerated().contains { column, own in
+            let values =
+                (sample.map { $0[column] }
+                + [bounds[column]?.lowerBound, bounds[column]?.upperBound].compactMap(\.self))
+                .filter { !$0.isNaN }.sorted()
+            guard !own.field.kind.fitsFloat32, !values.isEmpty else { return false }
+            let (scale, areWhole) = (ColumnScale(ranking: values), values.allSatisfy { $0 == $0.rounded() })
+            return own.field.time != nil || !values.allSatisfy { scale.float32Holds($0, isWhole: areWhole) }
+        }
+        let width = layout.numberCount
+        guard strength > 0, width > 1 else { return }
+        let numbers = sample.enumerated().map { Array(encoded($1, number: $0, sigmaData: 1)[..<width]) }
+        whitening = Whitening(
+            numbers, sizes: [width], scales: numbers[0].map { _ in 1 }, means: numbers[0].map { _ in 0 },
+            strength: strength)
+    }
+
+    /// False in a damaged file.
+    func fits(width: Int, conditionCount: Int) -> Bool {
+        let counts = layout.quantities.map(\.pieces.count)
+        return layout.isIntact(conditionCount: conditionCount) && layout.width == width
+            && curves.fits(width: counts.reduce(0, +)) && shares.numbers.count == curves.width
+            && firstCurves == counts.consecutiveRanges.map(\.lowerBound) && gapMarks.count == layout.rules.columnCount
+            && whitening?.fits(width: layout.numberCount) ?? true
+    }
+
+    package var hasGaps: Bool { gapMarks.contains { $0 != nil } }
+
+    /// A row with its ``gapMarks`` in place of NaN.
+    package func marked(_ row: [Double]) -> [Double] { zip(row, gapMarks).map { $0.isNaN ? $1 ?? 0 : $0 } }
+
+    /// What the coding has found in the data, for people.
+    package func notes(_ fields: ArrayTransform.Fields) -> [String] {
+        let (findings, columns) = (layout.findings(fields), fields.values.columns)
+        let gaps = zip(columns, gapMarks).filter { $1 != nil }.map(\.0.name.onOneLine)
+        let many = columns.filter { $0.field.words?.count ?? 0 > Field.mostFewClasses }.map(\.name.onOneLine)
+        return [
+            findings.isEmpty ? nil : "in the samples as in the data, " + findings.prefix(20).joined(separator: "; "),
+            gaps.isEmpty ? nil : "samples have gaps in \(gaps.listed(most: 20)), as the data do",
+            many.isEmpty
+                ? nil
+                : "the student keeps all classes of \(many.listed()); if they identify people, name only the other columns in data.values",
+        ].compactMap(\.self)
+    }
+
+    /// The numbers that a network learns for the row with this `number`.
+    func encoded(_ row: [Double], number: Int, sigmaData: Float) -> [Float] {
+        let values = layout.rules.quantities(of: row)
+        var (numbers, entries) = ([Float](), [Float]())
+        for (quantity, first) in zip(layout.quantities, firstCurves) {
+            let value = values[quantity.place]
+            let piece = quantity.piece(of: value)
+            if quantity.hasNumber {
+                numbers.append(curves.encoded(value, at: first + piece, number: number, sigmaData: sigmaData))
+            }
+            for own in 0..<quantity.entryCount {
+                entries.append(((own == piece ? 1 : 0) - shares.numbers[first + own]) * Self.height * sigmaData)
+            }
+        }
+        return (whitening?.whitened(numbers) ?? numbers) + entries
+    }
+
+    /// For each quantity in turn, the piece with the highest entry among those that go with the earlier ones.
+    private func pieces(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Int] {
+        var (pieces, place, scores) = ([Int](), layout.numberCount, [Float]())
+        pieces.reserveCapacity(firstCurves.count)
+        for (index, first) in firstCurves.enumerated() {
+            let count = layout.quantities[index].entryCount
+            scores.removeAll(keepingCapacity: true)
+            for own in 0..<count {
+                let entry = row[place + own] / (Self.height * sigmaData) + shares.numbers[first + own]
+                scores.append(min(Self.largestEntry, max(-Self.largestEntry, entry)))
+            }
+            for exclusion in layout.exclusions[index] {
+                let (pairs, cause): ([UInt8], Int) =
+                    switch exclusion.cause {
+                    case .condition(let own): (exclusion.pairs.numbers, Int(conditions[own]))
+                    case .quantity(let own): (exclusion.pairs.numbers, pieces[own])
+                    }
+                guard (cause + 1) * count <= pairs.count else { continue }
+                for own in 0..<count { scores[own] -= Self.penalty * Float(pairs[cause * count + own]) }
+            }
+            pieces.append(scores.indices.reduce(0) { scores[$1] >= scores[$0] ? $1 : $0 })
+            place += count
+        }
+        return pieces
+    }
+
+    func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
+        let drawn = Array(row[..<layout.numberCount])
+        var numbers = (whitening?.restored(drawn) ?? drawn).makeIterator()
+        var values = [Double](repeating: 0, count: layout.rules.quantityCount)
+        for (index, piece) in pieces(row, conditions: conditions, sigmaData: sigmaData).enumerated() {
+            let z = layout.quantities[index].hasNumber ? numbers.next() ?? 0 : 0
+            values[layout.quantities[index].place] = curves.value(
+                at: Double(z) / Double(sigmaData), in: curves.columns.numbers[firstCurves[index] + piece])
+        }
+        return layout.rules.row(of: values)
+    }
+
+    /// ``decoded(_:conditions:sigmaData:)`` as operations that other programs do, in float64.
+    func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
+        func oneHot(_ place: GraphValue, count: Int) -> GraphValue {
+            ((place.converted(toFloat64: false) - (0..<count).map(Float.init)).absolute * -1).step
+        }
+        var pieces: [GraphValue] = []
+        let none = row[0] * 0
+        for (index, places) in layout.entryPlaces.enumerated() {
+            guard !places.isEmpty else {
+                pieces.append(none)
+                continue
+            }
+            let (count, first) = (places.count, firstCurves[index])
+            var scores = (row[places] / (Self.height * sigmaData) + Array(shares.numbers[first..<first + count]))
+                .atLeast(-Self.largestEntry).atMost(Self.largestEntry)
+            for exclusion in layout.exclusions[index] {
+                let (pairs, causes) = (exclusion.pairs.numbers, exclusion.pairs.numbers.count / count)
+                let cause =
+                    switch exclusion.cause {
+                    case .condition(let own): conditions[own]
+                    case .quantity(let own): pieces[own]
+                    }
+                let losses = (0..<count).flatMap { own in
+                    (0..<causes).map { Self.penalty * Float(pairs[$0 * count + own]) }
+                }
+                scores = scores - oneHot(cause, count: causes).linear(weight: Tensor(losses, Shape(count, causes)))
+            }
+            let areHighest = (scores - scores.reduced(.maximum, length: count)).step
+            pieces.append((areHighest * (0..<count).map(Float.init)).reduced(.maximum, length: count))
+        }
+        let numbered = layout.quantities.indices.filter { layout.quantities[$0].hasNumber }
+        var numbers = none
+        if !numbered.isEmpty {
+            // A linear layer needs an array of its own, not a part of another.
+            let drawn = row[Array(numbered.indices)]
+            numbers = whitening?.restored(drawn) ?? drawn
+        }
+        // A piece without a number has one value for every z.
+        let z = numbers[layout.quantities.indices.map { numbered.firstIndex(of: $0) ?? 0 }]
+        let chosen = curves.width == 1 ? nil : pieces.joined().converted(toFloat64: true) + firstCurves.map(Double.init)
+        let values = curves.decoded(z, columns: chosen, sigmaData: sigmaData)
+        let places = (0..<layout.rules.quantityCount).map { place in
+            layout.quantities.firstIndex { $0.place == place } ?? 0
+        }
+        return layout.rules.row(of: values[places])
+    }
+}

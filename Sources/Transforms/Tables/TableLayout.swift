@@ -1,0 +1,175 @@
+import DMDFiles
+
+/// Which numbers a network draws for a row of a table.
+///
+/// The values of each quantity are divided into *pieces*: its classes, or its gaps, its frequent values and the rest. The network chooses
+/// a piece with one entry for each, and a value within that piece with a single number. These numbers come first in its row.
+package struct TableLayout: Sendable, Equatable, Codable {
+    struct Quantity: Sendable, Equatable, Codable {
+        /// Its place among those of the ``ColumnRules``.
+        let place: Int
+        /// The values of each piece. Where they overlap, the first counts.
+        let pieces: [ClosedRange<Double>]
+
+        var hasNumber: Bool { pieces.count == 1 || pieces.contains { $0.lowerBound < $0.upperBound } }
+        var entryCount: Int { pieces.count > 1 ? pieces.count : 0 }
+
+        /// The nearest one.
+        func piece(of value: Double) -> Int {
+            func distance(_ piece: Int) -> Double {
+                max(pieces[piece].lowerBound - value, value - pieces[piece].upperBound)
+            }
+            return pieces.firstIndex { $0.contains(value) } ?? pieces.indices.min { distance($0) < distance($1) } ?? 0
+        }
+    }
+
+    /// The pieces of a quantity that never go with those of an earlier one, or with the classes of a condition.
+    struct Exclusion: Sendable, Equatable, Codable {
+        enum Cause: Sendable, Equatable, Codable { case condition(Int), quantity(Int) }
+
+        let cause: Cause
+        /// `[the cause's pieces, its own]`: 1 for a pair that cannot be, otherwise 0.
+        let pairs: Packed<UInt8>
+    }
+
+    let rules: ColumnRules
+    let quantities: [Quantity]
+    /// For each quantity with several pieces, the share of the rows in each.
+    package private(set) var classShares: [[Float]] = []
+    /// For each quantity.
+    private(set) var exclusions: [[Exclusion]] = []
+
+    /// More classes share pieces. So a network does not grow with their number.
+    static let mostPieces = 48
+    /// So many different numbers are still codes, such as the hours of a day.
+    private static let mostCodes = 24
+    /// The shares of the rows from which on a value, and 0, have a piece of their own.
+    private static let frequentShare = 0.05, frequentShareOfZero = 0.01
+    /// A pair that no row has is excluded if independent columns would give it to so many rows.
+    private static let fewestExpected = 7.0
+
+    var numberCount: Int { quantities.count(where: \.hasNumber) }
+    package var width: Int { quantities.reduce(numberCount) { $0 + $1.entryCount } }
+
+    /// The places of each quantity's entries in a network's row.
+    var entryPlaces: [Range<Int>] {
+        Array(([numberCount] + quantities.map(\.entryCount)).consecutiveRanges.dropFirst())
+    }
+
+    /// Learns it from at least one row, in which NaN is a gap.
+    package init(_ fields: ArrayTransform.Fields, rows: [ArrayTransform.Row]) {
+        let columns = fields.values.columns.map(\.field)
+        let rules = ColumnRules(columns, rows: rows.map(\.values))
+        let numbers = rows.map { rules.quantities(of: $0.values) }
+        self.rules = rules
+        quantities = (0..<rules.quantityCount).filter { !rules.isDetermined($0) }.map { place in
+            FileProgress.note()
+            let values = numbers.map { $0[place] }
+            let words = place < columns.count ? columns[place].words : nil
+            return Quantity(
+                place: place,
+                pieces: words.map { Self.pieces(ofClasses: values, count: $0.count) } ?? Self.pieces(of: values))
+        }
+        var known: [(cause: Exclusion.Cause, count: Int, pieces: [Int])] = []
+        for (place, column) in fields.conditions.columns.enumerated() {
+            guard let count = column.field.words?.count, count <= Field.mostFewClasses else { continue }
+            known.append((.condition(place), count, rows.map { Int($0.conditions[place]) }))
+        }
+        for (index, quantity) in quantities.enumerated() {
+            exclusions.append([])
+            guard quantity.entryCount > 0 else { continue }
+            let (count, own) = (quantity.entryCount, numbers.map { quantity.piece(of: $0[quantity.place]) })
+            let sizes = own.reduce(into: [Float](repeating: 0, count: count)) { $0[$1] += 1 }
+            classShares.append(sizes.map { $0 / Float(rows.count) })
+            guard known.count < ColumnRules.mostSearched else { continue }
+            exclusions[index] = known.compactMap { other in
+                let pairs = Self.excludedPairs(other.pieces, other.count, own, count)
+                return pairs.contains(1) ? Exclusion(cause: other.cause, pairs: Packed(pairs)) : nil
+            }
+            known.append((.quantity(index), count, own))
+        }
+    }
+
+    /// Many classes are cut into runs of about equally many rows, and a frequent one stands alone.
+    private static func pieces(ofClasses values: [Double], count: Int) -> [ClosedRange<Double>] {
+        var sizes = [Int](repeating: 0, count: count)
+        for value in values { sizes[Int(value)] += 1 }
+        let mostRows = count > mostPieces ? 3 * values.count / (2 * mostPieces) : -1
+        var (pieces, rows) = ([0.0...0.0], sizes[0])
+        for (place, size) in sizes.enumerated().dropFirst() {
+            let isNew = rows + size > mostRows
+            pieces.append((isNew ? Double(place) : pieces.removeLast().lowerBound)...Double(place))
+            rows = isNew ? size : rows + size
+        }
+        return pieces
+    }
+
+    private static func pieces(of values: [Double]) -> [ClosedRange<Double>] {
+        let tally = Tally(values.sorted())
+        let areCodes = tally.isClosed(mostValues: mostCodes)
+        let own = zip(tally.values, tally.counts).filter { value, count in
+            let share = value == 0 ? frequentShareOfZero : frequentShare
+            return areCodes || value == ColumnRules.gap || Double(count) >= max(5, share * Double(values.count))
+        }
+        let rest = -ColumnRules.mostValue...ColumnRules.mostValue
+        return own.map { $0.0...$0.0 } + (own.count < tally.values.count ? [rest] : [])
+    }
+
+    /// See ``Exclusion/pairs``.
+    private static func excludedPairs(_ first: [Int], _ firstCount: Int, _ second: [Int], _ secondCount: Int) -> [UInt8]
+    {
+        var isSeen = [Bool](repeating: false, count: firstCount * secondCount)
+        var sizes = (
+            first: [Double](repeating: 0, count: firstCount), second: [Double](repeating: 0, count: secondCount)
+        )
+        for (a, b) in zip(first, second) {
+            isSeen[a * secondCount + b] = true
+            sizes.first[a] += 1
+            sizes.second[b] += 1
+        }
+        return isSeen.indices.map { pair in
+            let expected = sizes.first[pair / secondCount] * sizes.second[pair % secondCount] / Double(first.count)
+            return !isSeen[pair] && expected >= fewestExpected ? 1 : 0
+        }
+    }
+
+    /// False in a damaged file.
+    func isIntact(conditionCount: Int) -> Bool {
+        guard rules.isIntact, exclusions.count == quantities.count, !quantities.isEmpty,
+            classShares.map(\.count) == quantities.map(\.entryCount).filter({ $0 > 0 })
+        else { return false }
+        return quantities.enumerated().allSatisfy { index, quantity in
+            (0..<max(0, rules.quantityCount)).contains(quantity.place) && !quantity.pieces.isEmpty
+                && exclusions[index].allSatisfy { exclusion in
+                    let (causes, rest) = exclusion.pairs.numbers.count.quotientAndRemainder(
+                        dividingBy: quantity.pieces.count)
+                    return switch exclusion.cause {
+                    case .condition(let place): rest == 0 && causes > 0 && (0..<conditionCount).contains(place)
+                    case .quantity(let other):
+                        rest == 0 && (0..<index).contains(other) && causes == quantities[other].pieces.count
+                    }
+                }
+        }
+    }
+
+    /// What always holds in the data and so in the samples, for people.
+    func findings(_ fields: ArrayTransform.Fields) -> [String] {
+        let (names, conditions) = (fields.values.columns.map(\.name.onOneLine), fields.conditions.columns)
+        let pairs = zip(quantities, exclusions).filter { $0.0.place < names.count }.flatMap { quantity, own in
+            own.compactMap { exclusion -> (count: Int, text: String)? in
+                let other: String? =
+                    switch exclusion.cause {
+                    case .condition(let place): conditions[place].name.onOneLine
+                    case .quantity(let index):
+                        quantities[index].place < names.count ? names[quantities[index].place] : nil
+                    }
+                return other.map { (exclusion.pairs.numbers.count { $0 == 1 }, "\($0) with \(names[quantity.place])") }
+            }
+        }
+        let columns = pairs.sorted { $0.count > $1.count }.map(\.text).listed(most: 5)
+        return rules.findings(names)
+            + (pairs.isEmpty
+                ? []
+                : ["some values never go together: \(columns)"])
+    }
+}

@@ -1,0 +1,130 @@
+import DMDFiles
+import DMDLibrary
+import DMDTensors
+import DMDTestSupport
+import DMDTransforms
+import Foundation
+import Testing
+
+/// Rides whose columns depend on each other in all the ways that a table's coding finds.
+private struct Rides {
+    enum Column: Int, CaseIterable { case borough, zone, start, end, payment, tip, width, length, age, seats }
+
+    let fields: ArrayTransform.Fields
+    let rows: [ArrayTransform.Row]
+
+    /// The condition is a small or a large vehicle.
+    init(zoneCount: Int = 300, count: Int = 3000) {
+        var random = SplitMix(seed: 1)
+        let words: [Column: [String]] = [
+            .borough: (0..<5).map { "borough \($0)" }, .zone: (0..<zoneCount).map { "zone \($0)" },
+            .payment: ["card", "cash"],
+        ]
+        fields = .init(
+            values: Column.allCases.map {
+                Field(
+                    name: "\($0)", words: words[$0],
+                    time: [.start, .end].contains($0) ? TimeForm(numpyType: "<M8[s]") : nil)
+            }, conditions: [Field(name: "vehicle", words: ["small", "large"])])
+        rows = (0..<count).map { row in
+            func draw(_ range: ClosedRange<Int>) -> Double { Double(random.integer(in: range)) }
+            let (zone, start, isCash, length, vehicle) = (
+                row % zoneCount, 1.5e9 + 60 * draw(0...500_000), draw(0...1), draw(1...9000), draw(0...1)
+            )
+            let end = draw(0...9) == 0 ? .nan : start + 60 * draw(1...50)
+            let (tip, width) = (isCash == 1 ? 0 : draw(1...900) / 100, draw(0...Int(length)) / 10)
+            let (age, seats) = (draw(0...4) == 0 ? .nan : draw(18...90), draw(1...(vehicle == 0 ? 2 : 6)))
+            return (
+                [Double(zone * 7 % 5), Double(zone), start, end, isCash, tip, width, length / 10, age, seats], [vehicle]
+            )
+        }
+    }
+
+    func transform() throws -> ArrayTransform {
+        let learnt = try ArrayTransform(
+            .table, sizes: [fields.values.count], fields: fields, sample: rows, whitening: 1)
+        return try JSONDecoder().decode(ArrayTransform.self, from: Data(learnt.json.utf8))
+    }
+
+    func expectRelations(in samples: [[Double]], _ name: String) {
+        let wrong = zip(samples, rows).first { sample, row in
+            func own(_ column: Column) -> Double { sample[column.rawValue] }
+            let ride = own(.end) - own(.start)
+            let holds: [Bool] = [
+                Int(own(.borough)) == Int(own(.zone)) * 7 % 5, own(.start).remainder(dividingBy: 60) == 0,
+                ride.isNaN || (0...3000).contains(ride), (own(.payment) == 1) == (own(.tip) == 0),
+                own(.width) <= own(.length),
+                row.conditions[0] == 1 || own(.seats) <= 2, own(.age).isNaN || (18...90).contains(own(.age)),
+            ]
+            return holds.contains(false)
+        }
+        #expect(wrong == nil, "\(name)")
+        #expect(
+            samples.contains { $0[Column.age.rawValue].isNaN } && samples.contains { $0[Column.end.rawValue].isNaN },
+            "\(name)")
+    }
+}
+
+struct TableCodingTests {
+    init() { useOneThread() }
+
+    /// Networks round differently in each program, which can move a number across a step of its curve.
+    private func differingShare(_ a: [[Double]], _ b: [[Double]]) -> Double {
+        Double(zip(a.joined(), b.joined()).count { $0 != $1 && !($0.isNaN && $1.isNaN) }) / Double(b.joined().count)
+    }
+
+    @Test("Rows come back with their gaps, and the notes name what always holds")
+    func thereAndBack() throws {
+        let (rides, transform) = (Rides(), try Rides().transform())
+        let back = zip(try transform.encoded(rides.rows, sigmaData: 0.5), rides.rows).map {
+            transform.decoded($0, conditions: $1.conditions, sigmaData: 0.5)
+        }
+        // The whitening rounds, so a value at the very edge of its step can become its neighbour.
+        #expect(transform.isIntact && differingShare(back, rides.rows.map(\.values)) < 1e-3)
+        let notes = try #require(transform.table).notes(rides.fields)
+        // Chance leaves a few rare pairs empty too, which follow these.
+        #expect(
+            notes[0].contains(
+                "data, zone determines borough; end is never before start; width never exceeds length; "
+                    + "some values never go together: vehicle with seats, payment with tip"))
+        #expect(notes[1].contains("gaps in end, age"))
+    }
+
+    @Test("Ten times the classes need no wider network")
+    func manyClasses() throws {
+        let (few, many) = (try Rides().transform(), try Rides(zoneCount: 3000, count: 9000).transform())
+        #expect(many.width <= few.width + 2 && few.width < 70)
+    }
+
+    @Test("Even an untrained student keeps the relations, in the library and as a C file")
+    func libraryAndC() throws {
+        let (rides, folder) = (Rides(), try TemporaryFolder())
+        let (student, conditions) = (
+            try Student(untrainedFor: rides.transform()), rides.rows.prefix(300).map(\.conditions)
+        )
+        let events = try student.events(conditions: conditions, seed: 3).values
+        rides.expectRelations(in: events, "library")
+        try student.writeC(to: folder.path + "/rides.c")
+        let compiled = try CompiledStudent(folder.path + "/rides.c")
+        let made = conditions.enumerated().map { compiled.generate($1, seed: 3, number: $0, count: events[0].count) }
+        rides.expectRelations(in: made.map(\.values), "C")
+        #expect(made.allSatisfy { $0.status == 0 } && differingShare(made.map(\.values), events) < 0.02)
+    }
+
+    @Test("An ONNX model keeps them too", .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"))
+    func onnx() throws {
+        let (rides, transform, folder) = (Rides(), try Rides().transform(), try TemporaryFolder())
+        let (student, conditions) = (try Student(untrainedFor: transform), rides.rows.prefix(300).map(\.conditions))
+        try student.writeONNX(to: folder.path + "/rides.onnx")
+        let noise = RandomStream(seed: 3, purpose: .evaluationNoise).normal(
+            Shape(300, transform.width), step: 0, firstSample: 0)
+        let inputs = [
+            "conditions": conditions, "noise": (0..<300).map { noise.samples($0..<$0 + 1).elements.map(Double.init) },
+        ]
+        let outputs = try ONNXRuntime.outputs(of: [(folder.path + "/rides.onnx", inputs)])[0]
+        let examples = try #require(outputs["examples"])
+        rides.expectRelations(in: examples, "ONNX")
+        #expect(outputs["status"] == examples.map { _ in [0] })
+        #expect(differingShare(examples, try student.events(conditions: conditions, seed: 3).values) < 0.02)
+    }
+}
