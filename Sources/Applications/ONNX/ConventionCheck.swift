@@ -218,6 +218,13 @@ extension RunConfiguration {
         }
         let text = [finding.measured, finding.advice].compactMap(\.self).joined(separator: "; ")
         guard finding.outcome == .failed, teacher.mustFitData else { return [text] }
-        throw CommandFailure(.badData, "\(text) (teacher.mustFitData false runs anyway)")
+        // A wrong mask misleads the check, which then finds another convention better.
+        let masking =
+            data.mask.isEmpty
+            ? ""
+            : "; but first check that \(data.mask.onOneLine) is 1 for the entries to generate"
+                + (data.known.isEmpty
+                    ? "" : ", and that \(data.known.onOneLine) has there what it had in the training, usually 0")
+        throw CommandFailure(.badData, "\(text)\(masking) (teacher.mustFitData false runs anyway)")
     }
 }

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from ._arrays import as_array
-from ._messages import Error, listed
+from ._messages import Error, listed, warn
 from ._types import Array, Data
 
 # The share of the examples that a teacher of dmd2 learns without their conditions.
@@ -52,6 +52,8 @@ class Unconditional:
                 sizes = f"{list(array.shape)}, but {name} has {list(examples.shape[1:])} for an example"
                 raise Error(f"unconditional has the sizes {sizes}") from failure
         if len(np.unique(array)) == 1:
+            if examples is not None and examples.dtype.kind in "iu" and examples[0].size == 1 and array.flat[0] in examples:
+                warn(f"unconditional is {array.flat[0]}, which the data have in {name}; it should stand for no class")
             return f"{float(array.flat[0]):.9g}"
         if examples is None:
             raise Error("store such an array with dmd2.export(..., unconditional=...), and give unconditional='stored'")

@@ -47,6 +47,7 @@ CURES = {
     r"more --minutes": "more minutes",
     r"give it --minutes (\d+)": r"give it minutes=\1",
     r"say it in network\.unconditional": "say it as unconditional=...",
+    r"teacher\.mustFitData false": 'settings={"teacher.mustFitData": False}',
     r"set another run\.folder": "name another folder",
     r"--set ([a-z]+\.\w+)=(\d+|NUMBER)\b": r'settings={"\1": \2}',
     r"--set '([a-z]+\.\w+)=\[a, b\]'": r'settings={"\1": ["a", "b"]}',

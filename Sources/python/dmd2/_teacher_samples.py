@@ -16,6 +16,8 @@ from ._types import Array, Data
 
 # A sampling function gets batches of this size.
 BATCH = 100
+# People simulate their data with small seeds. From the same noise, samples would look like copies.
+SEED = 2_718_281_828
 
 
 def blank_data(shape: Data, conditions: Data) -> Data:
@@ -51,7 +53,7 @@ def drawn_by_owner(draw: Callable[..., Data], examples: Examples, counts: range,
     batches: list[dict[str, Array]] = []
     end = time.monotonic() + 60 * minutes
     with torch.random.fork_rng(devices=[]), torch.no_grad():
-        torch.manual_seed(0)
+        torch.manual_seed(SEED)
         for first in range(0, counts.stop, BATCH):
             if first >= counts.start and time.monotonic() > end:
                 break
