@@ -20,7 +20,7 @@ package struct ArrayEvaluation {
     /// With `keepsRows`, the sets have all their examples. Collective.
     package init(_ kind: any ArrayKind, _ stage: EvaluationStage, keepsRows: Bool = false) throws {
         let source = try kind.openOriginals()
-        let judged = try JudgedArrays(kind, source)
+        let judged = try JudgedArrays(kind, source, student: stage.generators.student)
         (self.stage, self.judged) = (stage, judged)
         judging = try Judging(stage, judged, condition: judged.condition(of: Array(judged.indices.indices)))
         sets = try HeldOutSets(judged, judging, stage, areNeededWhole: keepsRows || judged.fields.values.areColumns)
@@ -197,14 +197,14 @@ package struct HeldOutSets {
                 zip(values, conditions).map { ($0, $1) }
             )
         }
-        func decoded(_ numbers: [Float]) throws -> [[Double]] {
-            try judged.values(of: Tensor(numbers, Shape(kept, width)), 0..<kept, among: places)
+        func decoded(_ numbers: [Float], byStudent: Bool) throws -> [[Double]] {
+            try judged.values(of: Tensor(numbers, Shape(kept, width)), byStudent: byStudent, 0..<kept, among: places)
         }
         let drawn = try stage.rows(of: judging.drawings, count: kept, width: width)
         count = places.count
         data = examples(judging.real, try judged.values(ofExamples: Array(judged.indices[..<kept])))
-        teacher = examples(judging.teacher, try decoded(drawn.teacher))
-        student = examples(judging.student, try decoded(drawn.student))
+        teacher = examples(judging.teacher, try decoded(drawn.teacher, byStudent: false))
+        student = examples(judging.student, try decoded(drawn.student, byStudent: true))
 
         let learnt = judged.originals.searched.spread(count: places.count)
         var (observables, given, rows): ([[Float]], [[Double]], [ArrayData.Row]) = ([], [], [])

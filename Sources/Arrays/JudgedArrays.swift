@@ -22,13 +22,14 @@ struct JudgedArrays: JudgedData {
     let fields: ArrayTransform.Fields
 
     private let kind: any ArrayKind, source: any OriginalArrays, prepared: PreparedArrays
+    private let studentTransform: ArrayTransform
     /// The places of a mask, and what real examples have there.
     private let masked: [(place: Int, value: Double)]
 
     var transform: ArrayTransform { prepared.transform }
     private var seed: UInt64 { kind.configuration.run.seed }
 
-    init(_ kind: any ArrayKind, _ source: any OriginalArrays) throws {
+    init(_ kind: any ArrayKind, _ source: any OriginalArrays, student: NetworkWeights) throws {
         let (prepared, split) = (try kind.preparedExamples(), kind.split(count: source.count))
         let count = kind.evaluatedCount(of: source)
         let given = try GivenSamples(kind, source)
@@ -39,6 +40,7 @@ struct JudgedArrays: JudgedData {
         (certifyingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
         conditions = try prepared.conditions(indices)
         (self.kind, self.source, self.prepared) = (kind, source, prepared)
+        studentTransform = kind.calibrated(prepared.transform, for: student)
 
         let some = heldOut.spread(atMost: min(5000, max(4, (1 << 21) / source.elementCount)))
         let sample: [ArrayData.Row] = try source.rows(some).map {
@@ -65,7 +67,8 @@ struct JudgedArrays: JudgedData {
 
     func values(ofExamples indices: [Int]) throws -> [[Double]] { try rows(indices).map(\.values) }
 
-    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) throws -> [[Double]] {
+    func values(of samples: Tensor, byStudent: Bool, _ range: Range<Int>, among places: [Int]) throws -> [[Double]] {
+        let transform = byStudent ? studentTransform : transform
         let given = transform.conditionCount == 0 ? conditions : places[..<range.upperBound].map { conditions[$0] }
         return try transform.examples(samples.elements, conditions: given[range], seed: seed, sigmaData: kind.sigmaData)
             .map { masked.reduce(into: transform.judged($0)) { $0[$1.place] = $1.value } }
@@ -79,9 +82,10 @@ struct JudgedArrays: JudgedData {
     /// does not look near.
     private var searchesValues: Bool { kind.configuration.data.whitening > 0 || transform.table != nil }
 
-    func searchedNumbers(of samples: Tensor) throws -> Tensor {
+    func searchedNumbers(of samples: Tensor, byStudent: Bool) throws -> Tensor {
         let places = 0..<samples.shape[0]
-        return searchesValues ? examiner.points(try values(of: samples, places, among: Array(places))) : samples
+        return searchesValues
+            ? examiner.points(try values(of: samples, byStudent: byStudent, places, among: Array(places))) : samples
     }
 
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {

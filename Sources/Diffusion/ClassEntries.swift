@@ -1,4 +1,5 @@
 import DMDFiles
+import DMDKernels
 import DMDTensors
 import Glibc
 
@@ -7,6 +8,8 @@ import Glibc
 ///
 /// Bayes' rule says what their noisy values x tell about the class. So a network's output F only adds what the other columns tell, and an
 /// untrained one has the right shares: p = softmax(F + ln share + a (x + a share) / σ²), and the denoised entries are a (p - share).
+///
+/// The network reads this p for F = 0, and not x. It is all that x says about the class, and has the same size at every noise level.
 package struct ClassEntries: Sendable {
     /// a, in units of `sigmaData`.
     package static let heightInSigmaData: Float = 2.5
@@ -15,12 +18,69 @@ package struct ClassEntries: Sendable {
     /// The places of each choice, counted from the `first` entry.
     package let choices: [Range<Int>], first: Int
     package let shares: [Float], logShares: [Float]
+    /// The factors of p - share in the network's input. They give each entry about unit variance, and a rare class less.
+    package let inputScales: [Float]
 
     /// `shares` has those of the classes of each choice.
     package init(shares: [[Float]], rowWidth: Int, sigmaData: Float) {
         self.shares = shares.flatMap(\.self)
         (height, first) = (Self.heightInSigmaData * sigmaData, rowWidth - self.shares.count)
         (choices, logShares) = (shares.map(\.count).consecutiveRanges, self.shares.map { log(max(1e-6, $0)) })
+        inputScales = self.shares.map { 1 / ($0 * (1 - $0) + 0.02).squareRoot() }
+    }
+
+    /// p, `[N, entries]`. Without an `output`, F is 0.
+    private func probabilities(_ noisy: Tensor, sigma: [Float], output: Tensor? = nil) -> Tensor {
+        let (width, count) = (noisy.shape.countPerSample, shares.count)
+        let all = Tensor(uninitialized: Shape(sigma.count, count))
+        for (row, sigma) in sigma.enumerated() {
+            let (p, x) = (all.pointer + row * count, noisy.pointer + row * width + first)
+            let gain = height / (sigma * sigma)
+            for place in 0..<count { p[place] = logShares[place] + gain * (x[place] + height * shares[place]) }
+            if let f = output.map({ $0.pointer + row * width + first }) {
+                for place in 0..<count { p[place] += f[place] }
+            }
+            for choice in choices {
+                let most = choice.reduce(-Float.infinity) { $0 > p[$1] ? $0 : p[$1] }
+                for place in choice { p[place] -= most }
+            }
+            VectorMath.exponentiate(p, count: count, least: -20)
+            for choice in choices {
+                let factor = 1 / choice.reduce(0) { $0 + p[$1] }
+                for place in choice { p[place] *= factor }
+            }
+        }
+        return withExtendedLifetime((noisy, output)) { all }
+    }
+
+    /// Turns the `slopes` of a row's probabilities `p` into `factor` times those of their logits.
+    @inline(always)
+    private func throughSoftmax(_ slopes: UnsafeMutablePointer<Float>, times factor: Float, _ p: (Int) -> Float) {
+        for choice in choices {
+            let mean = choice.reduce(0) { $0 + p($1) * slopes[$1] }
+            for place in choice { slopes[place] = factor * p(place) * (slopes[place] - mean) }
+        }
+    }
+
+    /// What the network reads of noisy rows. Their other numbers are multiplied by `scales`.
+    func input(_ noisy: Variable, sigma: [Float], scales: [Float]) -> Variable {
+        let (width, count) = (noisy.shape.countPerSample, shares.count)
+        let (rows, all) = (Tensor(uninitialized: noisy.shape), probabilities(noisy.value, sigma: sigma))
+        for (row, scale) in scales.enumerated() {
+            let (own, p) = (rows.pointer + row * width, all.pointer + row * count)
+            for place in 0..<first { own[place] = scale * noisy.value.pointer[row * width + place] }
+            for place in 0..<count { own[first + place] = inputScales[place] * (p[place] - shares[place]) }
+        }
+        return result(of: [noisy], rows) { gradient in
+            let slopes = gradient.copied()
+            for (row, scale) in scales.enumerated() {
+                let (own, p) = (slopes.pointer + row * width, all.pointer + row * count)
+                for place in 0..<first { own[place] *= scale }
+                for place in 0..<count { own[first + place] *= inputScales[place] }
+                throughSoftmax(own + first, times: height / (sigma[row] * sigma[row])) { p[$0] }
+            }
+            noisy.slot?.add(slopes)
+        }
     }
 
     /// Replaces the entries in the `usual` denoised rows.
@@ -30,24 +90,12 @@ package struct ClassEntries: Sendable {
     func denoised(_ usual: Variable, noisy: Tensor, output: Variable, sigma: [Float], outputScales: [Float]) -> Variable
     {
         let (rows, width, count) = (usual.value.copied(), usual.shape.countPerSample, shares.count)
-        for (row, sigma) in sigma.enumerated() {
-            let start = row * width + first
-            let (p, x, f) = (rows.pointer + start, noisy.pointer + start, output.value.pointer + start)
-            let gain = height / (sigma * sigma)
-            for place in 0..<count {
-                p[place] = f[place] + logShares[place] + gain * (x[place] + height * shares[place])
-            }
-            for choice in choices {
-                var (most, sum) = (-Float.infinity, Float(0))
-                for place in choice where p[place] > most { most = p[place] }
-                for place in choice {
-                    p[place] = p[place] < most - 20 ? 0 : exp(p[place] - most)
-                    sum += p[place]
-                }
-                for place in choice { p[place] = height * (p[place] / sum - shares[place]) }
-            }
+        let all = probabilities(noisy, sigma: sigma, output: output.value)
+        for row in sigma.indices {
+            let (own, p) = (rows.pointer + row * width + first, all.pointer + row * count)
+            for place in 0..<count { own[place] = height * (p[place] - shares[place]) }
         }
-        withExtendedLifetime((noisy, output)) {}
+        withExtendedLifetime(all) {}
         return result(of: [usual, output], rows) { gradient in
             let (byUsual, byOutput) = (gradient.copied(), Tensor(repeating: 0, output.shape))
             for (row, scale) in outputScales.enumerated() {
@@ -78,11 +126,8 @@ package struct ClassEntries: Sendable {
         return result(of: [soft], rows) { [values = soft.value] gradient in
             let (slopes, factor) = (gradient.copied(), Self.heightInSigmaData * Self.heightInSigmaData)
             for start in stride(from: first, to: slopes.count, by: width) {
-                let own = slopes.pointer + start
-                func probability(_ place: Int) -> Float { values.pointer[start + place] / height + shares[place] }
-                for choice in choices {
-                    let mean = choice.reduce(0) { $0 + probability($1) * own[$1] }
-                    for place in choice { own[place] = factor * probability(place) * (own[place] - mean) }
+                throughSoftmax(slopes.pointer + start, times: factor) {
+                    values.pointer[start + $0] / height + shares[$0]
                 }
             }
             soft.slot?.add(slopes)

@@ -154,7 +154,8 @@ package struct Denoiser: Sendable {
         precondition(
             backbone.isMadeOfKernels || weights.weights.device == nil,
             "Denoiser: a \(type(of: backbone)) is not made of kernels, so it cannot run on a device")
-        let scaled = scale(x, bySample: sigma.map(preconditioning.input))
+        let scales = sigma.map(preconditioning.input)
+        let scaled = classEntries?.input(x, sigma: sigma, scales: scales) ?? scale(x, bySample: scales)
         let conditioning = sigma.map(preconditioning.conditioning)
         func embed(_ weights: BoundWeights) -> Embedding { backbone.embed(conditioning, condition, weights) }
         return weights.compute(part, [scaled], embed: { _ = embed($0) }) { inputs, weights in

@@ -123,6 +123,14 @@ package enum VectorMath {
         }
     }
 
+    /// Replaces each x by e^x, and by 0 below `least`, so that no later product is subnormal.
+    package static func exponentiate(_ x: UnsafeMutablePointer<Float>, count: Int, least: Float) {
+        Chunk.forEach(count) { offset, lanes in
+            let own = Chunk.load(x + offset, lanes)
+            Chunk.store(exp(own).replacing(with: 0, where: own .< least) + 0 * own, x + offset, lanes)
+        }
+    }
+
     /// The sums of x - y, of its magnitude and of its square, in a fixed order. Without `y` it is 0.
     package static func sums(of x: UnsafePointer<Float>, minus y: UnsafePointer<Float>? = nil, count: Int) -> (
         values: Double, magnitudes: Double, squares: Double

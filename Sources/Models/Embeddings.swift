@@ -138,10 +138,11 @@ struct EmbeddingMap: Sendable {
     private let map1: LinearLayer
     private let condition: ConditionMap
 
-    /// The waves have the configuration's channels.
-    init(_ layout: inout ParameterLayout, _ configuration: NetworkConfiguration) {
-        channels = configuration.channels * configuration.channelMultiplierEmbedding
-        map0 = LinearLayer(&layout, "model.map_layer0", inputs: configuration.channels, outputs: channels)
+    /// There are as many `waves` as the configuration has channels, unless their number is given.
+    init(_ layout: inout ParameterLayout, _ configuration: NetworkConfiguration, waves: Int? = nil) {
+        let waves = waves ?? configuration.channels
+        channels = waves * configuration.channelMultiplierEmbedding
+        map0 = LinearLayer(&layout, "model.map_layer0", inputs: waves, outputs: channels)
         map1 = LinearLayer(&layout, "model.map_layer1", inputs: channels, outputs: channels)
         condition = ConditionMap(
             &layout, configuration, outputs: channels, hasBias: false, labelScale: 1,

@@ -27,7 +27,7 @@ package enum Sizes {
     ) -> NetworkConfiguration {
         let isRow = shape.gridSizes.isEmpty
         let mostOperations = regime.workload(isRow: isRow).callOperations * budget.scale.squareRoot()
-        let mostWeights = max(4e4, Double(count) * Double(shape.count) / 3)
+        let mostWeights = max(4e4, Double(count) * Double(shape.count) / regime.numbersPerWeight)
         var data = network
         data.backbone = type ?? regime.network?.type ?? (isRow ? .mlp : .grid)
         let candidates = (0..<16).map { size in

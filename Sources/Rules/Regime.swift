@@ -28,6 +28,8 @@ package struct Regime: Sendable {
     package var hasCoarseCells = false
     /// A network with cheaper calls gets the batch of rows, because a smaller one would take less time than the optimiser.
     package var cheapCallOperations = 0.0
+    /// A network with more weights than the data's numbers divided by this would learn them by heart.
+    package var numbersPerWeight = 3.0
     /// The fraction of the training time. The student has the harder task, and a better teacher than it can follow is of no use.
     package var teacherShare = 0.15
     /// The fraction of the training time. Only a student of one call needs long to learn detail.

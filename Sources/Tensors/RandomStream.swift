@@ -21,6 +21,7 @@ package enum RandomPurpose: UInt32, Sendable, CaseIterable {
     case observableIndex, observableNoise
     case featureView
     case samplerNoise
+    case calibrationNoise
 }
 
 /// Random numbers as a function of the run's seed, a purpose, a step, a global sample index and a draw. They do not

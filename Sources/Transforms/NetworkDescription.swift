@@ -12,7 +12,7 @@ package struct NetworkDescription: Equatable {
     /// key `autoencoder`; nil if the images are pictures.
     package let autoencoder: String?
     /// Turns the network's numbers into those of the data. JSON under the key `transform`; nil for images.
-    package let transform: ArrayTransform?
+    package var transform: ArrayTransform?
 
     package init(
         _ network: NetworkConfiguration, studentSigmas: [Double]? = nil, autoencoder: String? = nil,

@@ -8,7 +8,7 @@ import Testing
 
 /// Rides whose columns depend on each other in all the ways that a table's coding finds.
 private struct Rides {
-    enum Column: Int, CaseIterable { case borough, zone, start, end, payment, tip, width, length, age, seats }
+    enum Column: Int, CaseIterable { case borough, zone, start, end, payment, tip, width, length, age, seats, drift }
 
     let fields: ArrayTransform.Fields
     let rows: [ArrayTransform.Row]
@@ -34,8 +34,10 @@ private struct Rides {
             let end = draw(0...9) == 0 ? .nan : start + 60 * draw(1...50)
             let (tip, width) = (isCash == 1 ? 0 : draw(1...900) / 100, draw(0...Int(length)) / 10)
             let (age, seats) = (draw(0...4) == 0 ? .nan : draw(18...90), draw(1...(vehicle == 0 ? 2 : 6)))
+            let drift = (2 * draw(0...1) - 1) * (length + draw(1...500))
             return (
-                [Double(zone * 7 % 5), Double(zone), start, end, isCash, tip, width, length / 10, age, seats], [vehicle]
+                [Double(zone * 7 % 5), Double(zone), start, end, isCash, tip, width, length / 10, age, seats, drift],
+                [vehicle]
             )
         }
     }
@@ -44,6 +46,29 @@ private struct Rides {
         let learnt = try ArrayTransform(
             .table, sizes: [fields.values.count], fields: fields, sample: rows, whitening: 1)
         return try JSONDecoder().decode(ArrayTransform.self, from: Data(learnt.json.utf8))
+    }
+
+    /// The rows of a poor network: its numbers are shifted and too narrow, and its choices soft and biased towards the last pieces.
+    func distorted(_ transform: ArrayTransform) throws -> [[Float]] {
+        let shares = try #require(transform.table).layout.classShares
+        let first = transform.width - shares.joined().count
+        var random = SplitMix(seed: 2)
+        return try transform.encoded(rows, sigmaData: 0.5).map { row in
+            let entries = zip(shares, shares.map(\.count).consecutiveRanges).flatMap { shares, places in
+                let weights = zip(places, shares).map { place, share in
+                    let logit = 2 * (row[first + place] / 1.25 + share) + Float(random.integer(in: 0...2000)) / 1000
+                    return exp(logit + (place == places.last ? 1.5 : 0))
+                }
+                return zip(weights, shares).map { 1.25 * ($0 / weights.reduce(0, +) - $1) }
+            }
+            return row[..<first].map { 0.8 * $0 + 0.1 } + entries
+        }
+    }
+
+    func calibratedTransform() throws -> ArrayTransform {
+        let plain = try transform()
+        return plain.calibrated(
+            to: Array(try distorted(plain).joined()), conditions: rows.map(\.conditions), sigmaData: 0.5)
     }
 
     func expectRelations(in samples: [[Double]], _ name: String) {
@@ -90,6 +115,34 @@ struct TableCodingTests {
         #expect(notes[1].contains("gaps in end, age"))
     }
 
+    @Test("A number whose size goes with another column is drawn as a sign and a size")
+    func signs() throws {
+        let (rides, transform) = (Rides(), try Rides().transform())
+        var mirrored = rides.rows[0]
+        mirrored.values[Rides.Column.drift.rawValue].negate()
+        let both = try transform.encoded([rides.rows[0], mirrored], sigmaData: 0.5)
+        let moved = zip(both[0], both[1]).enumerated().filter { abs($1.0 - $1.1) > 0.5 }.map(\.offset)
+        #expect(
+            moved == [transform.width - 4, transform.width - 3] || moved == [transform.width - 2, transform.width - 1])
+    }
+
+    @Test(
+        "The calibration gives each column of a poor network the data's distribution",
+        arguments: [Rides.Column.payment, .length, .age, .drift].map(\.rawValue))
+    func calibration(column: Int) throws {
+        let (rides, plain) = (Rides(), try Rides().transform())
+        func kolmogorovDistance(_ transform: ArrayTransform) throws -> Double {
+            let drawn = zip(try rides.distorted(plain), rides.rows).map {
+                transform.decoded($0, conditions: $1.conditions, sigmaData: 0.5)[column]
+            }
+            let real = rides.rows.map(\.values[column])
+            let gaps = real.prefix(100).map { limit in abs(drawn.count { $0 <= limit } - real.count { $0 <= limit }) }
+            return Double(gaps.max() ?? 0) / Double(real.count)
+        }
+        #expect(try kolmogorovDistance(plain) > 0.05)
+        #expect(try kolmogorovDistance(rides.calibratedTransform()) < 0.01)
+    }
+
     @Test("Ten times the classes need no wider network")
     func manyClasses() throws {
         let (few, many) = (try Rides().transform(), try Rides(zoneCount: 3000, count: 9000).transform())
@@ -100,7 +153,7 @@ struct TableCodingTests {
     func libraryAndC() throws {
         let (rides, folder) = (Rides(), try TemporaryFolder())
         let (student, conditions) = (
-            try Student(untrainedFor: rides.transform()), rides.rows.prefix(300).map(\.conditions)
+            try Student(untrainedFor: rides.calibratedTransform()), rides.rows.prefix(300).map(\.conditions)
         )
         let events = try student.events(conditions: conditions, seed: 3).values
         rides.expectRelations(in: events, "library")
@@ -113,7 +166,7 @@ struct TableCodingTests {
 
     @Test("An ONNX model keeps them too", .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"))
     func onnx() throws {
-        let (rides, transform, folder) = (Rides(), try Rides().transform(), try TemporaryFolder())
+        let (rides, transform, folder) = (Rides(), try Rides().calibratedTransform(), try TemporaryFolder())
         let (student, conditions) = (try Student(untrainedFor: transform), rides.rows.prefix(300).map(\.conditions))
         try student.writeONNX(to: folder.path + "/rides.onnx")
         let noise = RandomStream(seed: 3, purpose: .evaluationNoise).normal(

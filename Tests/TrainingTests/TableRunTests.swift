@@ -100,11 +100,18 @@ struct TableRunTests {
                 samples.valueFields[0].time?.isDate == true
                     && samples.valueFields[2].words?.allSatisfy { $0.hasPrefix("town ") } == true)
             #expect(
-                ages.contains(where: \.isNaN) && ages.allSatisfy { $0.isNaN || (0...70).map(Double.init).contains($0) })
+                (300...450).contains(ages.count(where: \.isNaN))
+                    && ages.allSatisfy { $0.isNaN || (0...70).map(Double.init).contains($0) })
         }
         let rows = try String(contentsOfFile: run.path("samples.csv"), encoding: .utf8).split(separator: "\n")
             .dropFirst()
         #expect(rows.allSatisfy { $0.wholeMatch(of: /[1-9]\d?\.[1-9]\d?\.202\d,\d*,town \d+/) != nil })
+
+        // The student has hardly learnt. Its calibration, which is made again without the cache, gives it the right ages.
+        let kept = try run.export().description.transform
+        try FileManager.default.removeItem(atPath: run.layout.cache)
+        #expect(try run.export().description.transform == kept && run.export(.teacher).description.transform != kept)
+        #expect(abs(rows.count { Int($0.split(separator: ",")[1]) ?? 99 < 18 } - 285) < 50)
 
         try run.write("infinite.csv", lines: ["day,age,town", "1.1.2020,inf,town 1"] + lines)
         #expect { try run.configure("infinite.csv") { $0.data.transform = .table } } throws: {

@@ -2,6 +2,7 @@ import DMDDiffusion
 import DMDModels
 import DMDTensors
 package import DMDTraining
+import DMDTransforms
 
 /// The student or the teacher of a run, as its evaluation samples with it.
 package struct RunSampler {
@@ -9,6 +10,8 @@ package struct RunSampler {
     package let networkCalls: Int
     /// Where the weights come from, as free text for a file's header.
     let metadata: [String: String]
+    /// That of these weights; nil for the run's.
+    private(set) var transform: ArrayTransform?
     private let drawing: (_ seed: UInt64) -> BatchedDrawing
     private let generate: BatchedDrawing.Generator
 
@@ -16,6 +19,7 @@ package struct RunSampler {
     package init(_ export: WeightsExport, configuration: RunConfiguration) throws {
         let denoiser = Denoiser(configuration.network)
         self.init(export.role, denoiser, try export.network(denoiser.layout), export.metadata, configuration)
+        transform = export.description.transform
     }
 
     /// The teacher in the file of `teacher.weights`.

@@ -24,7 +24,7 @@ package struct SampledArrays {
         seed: UInt64, report: (Int) -> Void = { _ in }
     ) throws {
         let kind = PlainArrayKind(configuration)
-        let transform = try kind.transform() ?? kind.savedTransform()
+        let transform = try sampler.transform ?? kind.transform() ?? kind.savedTransform()
         let conditions =
             try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
             ?? kind.someConditions(count: count, seed: seed)

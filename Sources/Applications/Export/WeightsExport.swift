@@ -1,3 +1,4 @@
+import DMDArrays
 import DMDDiffusion
 package import DMDFiles
 import DMDModels
@@ -13,11 +14,11 @@ package struct WeightsExport: Sendable {
     package let role: ExportedRole
     package let values: ExportedValues
     /// The network that the weights belong to.
-    package let description: NetworkDescription
+    package private(set) var description: NetworkDescription
     /// The origin of the weights, as free text for the file's header.
     let origin: [String: String]
     /// `origin` with the description of the network and the whole configuration.
-    package let metadata: [String: String]
+    package private(set) var metadata: [String: String]
     /// The number of updates of the network. Empty if the checkpoint does not say.
     package let updates: String
     /// The names and shapes of the tensors, in the order of the checkpoint's names.
@@ -67,7 +68,12 @@ package struct WeightsExport: Sendable {
         metadata = origin.merging([
             "configuration.sha256": manifest.metadata["configuration.sha256"] ?? "",
             "configuration": configuration.canonicalText,
-        ]) { $1 }.merging(description.metadata) { $1 }
+        ]) { $1 }
+        if role == .student, let transform = description.transform, transform.table != nil {
+            let student = try network(Denoiser(configuration.network).layout)
+            description.transform = PlainArrayKind(configuration).calibrated(transform, for: student)
+        }
+        metadata.merge(description.metadata) { $1 }
     }
 
     /// The weights as a network of this layout, in float32.

@@ -59,13 +59,15 @@ struct JudgedPictures: JudgedData {
 
     func values(ofExamples indices: [Int]) throws -> [[Double]] { decoded(try images.gather(indices).images) }
 
-    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) -> [[Double]] { decoded(samples) }
+    func values(of samples: Tensor, byStudent: Bool, _ range: Range<Int>, among places: [Int]) -> [[Double]] {
+        decoded(samples)
+    }
 
     func example(_ values: [Double], at place: Int, of origin: String) -> Examiner.Example {
         Self.example(values, label: labels[place], classes: classes)
     }
 
-    func searchedNumbers(of samples: Tensor) -> Tensor { samples }
+    func searchedNumbers(of samples: Tensor, byStudent: Bool) -> Tensor { samples }
 
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
         try images.gather(indices).images.reshaped(Shape(indices.count, images.source.elementCount))

@@ -99,7 +99,7 @@ package struct CriticNetwork: Sendable {
         guard let callVectors else { return denoiser }
         let network = CallAwareNetwork(network: denoiser.backbone, vectors: callVectors, call: call)
         var own = Denoiser(network, denoiser.preconditioning, imageShape: denoiser.imageShape)
-        own.mask = denoiser.mask
+        (own.mask, own.classEntries) = (denoiser.mask, denoiser.classEntries)
         return own
     }
 

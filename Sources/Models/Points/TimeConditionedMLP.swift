@@ -18,12 +18,15 @@ package struct TimeConditionedMLP: Backbone {
     /// many numbers for that, and has ``SingleValues`` instead.
     private static let frequencies: [Float] = [1, 2, 4, 8]
     private static let mostValuesWithWaves = 16
+    /// So many channels tell the network of a table its noise level. As many as its blocks have would take a third of its time.
+    private static let noiseChannelsOfTables = 32
 
-    private let channels: Int
+    private let channels: Int, noiseChannels: Int
     private let resolution: Int
     private let imageChannels: Int
     package let frequencies: [Float]
     private let single: SingleValues?
+    package var hasSingleValues: Bool { single != nil }
     private let hasConditions: Bool
     private let map: EmbeddingMap
     private let input: LinearLayer
@@ -84,9 +87,11 @@ package struct TimeConditionedMLP: Backbone {
         features = [Feature(channels: channels, resolution: 1)]
         (resolution, imageChannels) = (configuration.resolution, configuration.imageChannels)
         let values = configuration.resolution * configuration.resolution * configuration.imageChannels
-        frequencies = values > Self.mostValuesWithWaves ? [] : Self.frequencies
+        let isTable = configuration.classShares != nil
+        frequencies = isTable || values > Self.mostValuesWithWaves ? [] : Self.frequencies
         hasConditions = configuration.labelCount + configuration.numberCount > 0
-        map = EmbeddingMap(&layout, configuration)
+        noiseChannels = isTable && !hasConditions ? min(channels, Self.noiseChannelsOfTables) : channels
+        map = EmbeddingMap(&layout, configuration, waves: noiseChannels)
         let embedding = map.channels
         input = LinearLayer(
             &layout, "model.input", inputs: values * (1 + 2 * frequencies.count), outputs: channels)
@@ -100,7 +105,7 @@ package struct TimeConditionedMLP: Backbone {
         decoder = blocks("dec")
         output = LinearLayer(&layout, "model.output", inputs: channels, outputs: values, initializer: .zeros)
         single =
-            frequencies.isEmpty
+            frequencies.isEmpty && !isTable
             ? SingleValues(&layout, "model.single", values: values, embedding: embedding) : nil
         self.layout = layout
     }
@@ -123,13 +128,13 @@ package struct TimeConditionedMLP: Backbone {
     package func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         // In a sampler's calls, one row serves all examples. A device has one program for all noise levels.
         let isShared = weights.weights.device == nil && noiseLevels.allSatisfy { $0 == noiseLevels[0] }
-        let waves = slowWaves(isShared ? [noiseLevels[0]] : noiseLevels, channels: channels)
+        let waves = slowWaves(isShared ? [noiseLevels[0]] : noiseLevels, channels: noiseChannels)
         return Embedding(silu(hasConditions ? map(waves, condition, weights) : map.noise(waves, weights)))
     }
 
     /// The part of the embedding that does not depend on the conditions.
     package func noiseEmbedding(_ noiseLevel: Float, _ weights: NetworkWeights) -> [Float] {
-        map.noise(slowWaves([noiseLevel], channels: channels), .frozen(weights)).value.elements
+        map.noise(slowWaves([noiseLevel], channels: noiseChannels), .frozen(weights)).value.elements
     }
 
     package var blockNames: [String] {

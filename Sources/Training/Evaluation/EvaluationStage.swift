@@ -11,7 +11,7 @@ import Foundation
 /// one or a few.
 package struct GeneratorPair {
     let teacher: FrozenTeacher
-    let student: NetworkWeights
+    package let student: NetworkWeights
     package let studentSampler: StudentSampler
     package let teacherSampler: any TeacherSampler
 

@@ -24,14 +24,14 @@ package protocol JudgedData {
 
     /// The values that people get of real examples, and of the part `range` of those that were drawn for `places`.
     func values(ofExamples indices: [Int]) throws -> [[Double]]
-    func values(of samples: Tensor, _ range: Range<Int>, among places: [Int]) throws -> [[Double]]
+    func values(of samples: Tensor, byStudent: Bool, _ range: Range<Int>, among places: [Int]) throws -> [[Double]]
 
     /// Such values with their observables and conditions. `origin` names them in an error, as in "the student".
     func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example
 
     /// The numbers in which copies are sought, `[N, numbers]`: those of real examples, and of the samples of the first places.
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor
-    func searchedNumbers(of samples: Tensor) throws -> Tensor
+    func searchedNumbers(of samples: Tensor, byStudent: Bool) throws -> Tensor
 }
 
 extension JudgedData {

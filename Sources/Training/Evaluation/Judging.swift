@@ -51,7 +51,7 @@ package final class Judging {
         try evidence(at: places, of: "the " + drawing.role) { range in
             let (samples, start) = (try drawing.images(range), monotonicSeconds())
             defer { decodingSeconds = min(decodingSeconds, (monotonicSeconds() - start) / Double(range.count)) }
-            return try data.values(of: samples, range, among: places)
+            return try data.values(of: samples, byStudent: drawing === drawings.student, range, among: places)
         }
     }
 
@@ -148,7 +148,7 @@ package final class Judging {
         // A network that has learnt more examples than these has no room to remember them.
         let originals = searched.spread(atMost: min(50_000, max(1000, (1 << 26) / width)))
         let sets =
-            try samples.map(data.searchedNumbers(of:)) + [
+            try zip(samples, [false, true]).map(data.searchedNumbers(of:byStudent:)) + [
                 data.searchedNumbers(ofExamples: others.spread(atMost: count))
             ]
         let (batches, total) = (originals.indices.batches(ofRowsOf: max(width, count)), 2 * count + sets[2].shape[0])
@@ -163,7 +163,7 @@ package final class Judging {
         neighbours = try shown.map { place in
             let sample = samples[1].samples(place..<place + 1).reshaped(Denoiser(configuration.network).shape(1))
             return (
-                try data.values(of: sample, place..<place + 1, among: places)[0],
+                try data.values(of: sample, byStudent: true, place..<place + 1, among: places)[0],
                 try data.values(ofExamples: [originals[nearest[1][place].place]])[0]
             )
         }

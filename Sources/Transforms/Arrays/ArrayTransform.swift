@@ -45,7 +45,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// How many numbers each array of conditions has for an example.
     package let conditionWidths: [Int]
     package internal(set) var fields: Fields?
-    package let scaling: Scaling
+    package internal(set) var scaling: Scaling
     /// What follows the curves of `columns`; nil if nothing does.
     package internal(set) var whitening: Whitening?
     /// Where an example has each cell of the detector, if its axes are in another order.

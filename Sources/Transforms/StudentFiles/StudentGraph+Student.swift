@@ -78,12 +78,12 @@ extension StudentGraph {
             let level = form.calls[call].time
             // The files of an `mlp` keep the bytes that released versions wrote.
             let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
-            let own =
+            func own(_ input: GraphValue) -> GraphValue? {
                 mlp?.output(input, noiseLevel: level, conditions: known, weights)
-                ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
-            return own.map {
-                denoiser.classEntries?.output($0, input: input, form.calls[call], sigma: form.sigmas[call]) ?? $0
+                    ?? traced(denoiser, input, noiseLevel: level, conditions: known, areClasses: areClasses, weights)
             }
+            guard let entries = denoiser.classEntries else { return own(input) }
+            return entries.output(for: input, form.calls[call], sigma: form.sigmas[call], network: own)
         }
         let made = form.written(times: { $1 * $0 }, plus: { $0 + $1 }, noise: noise, network: output) { _, examples in
             // Clipping alone would turn a NaN into a bound, and hide it from the status.
@@ -98,18 +98,30 @@ extension StudentGraph {
 }
 
 extension ClassEntries {
-    /// The output with which the formula of a `call` gives the denoised entries.
-    fileprivate func output(_ own: GraphValue, input: GraphValue, _ call: StudentForm.Call, sigma: Float) -> GraphValue
-    {
-        let (entries, lengths) = (first..<own.count, choices.map(\.count))
-        let (x, gain) = (input[entries] / call.input, height / (sigma * sigma))
+    /// p - share for the noisy entries `x`.
+    private func excess(_ x: GraphValue, sigma: Float, output: GraphValue? = nil) -> GraphValue {
+        let (lengths, gain) = (choices.map(\.count), height / (sigma * sigma))
         let owners = choices.enumerated().flatMap { choice, places in places.map { _ in choice } }
         let offsets: [Float] = zip(logShares, shares).map { $0 + gain * height * $1 }
-        let logits = own[entries] + x * gain + offsets
+        let known = x * gain + offsets
+        let logits = output.map { known + $0 } ?? known
         let weights = (logits - logits.reduced(.maximum, lengths: lengths)[owners]).exponential
-        let denoised = (weights / weights.reduced(.sum, lengths: lengths)[owners] - shares) * height
-        let changed = (denoised - x * call.skip) / call.output
-        return first == 0 ? changed : [own[0..<first], changed].joined()
+        return weights / weights.reduced(.sum, lengths: lengths)[owners] - shares
+    }
+
+    /// The output with which the formula of a `call` gives the denoised entries.
+    fileprivate func output(
+        for input: GraphValue, _ call: StudentForm.Call, sigma: Float, network: (GraphValue) -> GraphValue?
+    ) -> GraphValue? {
+        func replacing(in row: GraphValue, by entries: GraphValue) -> GraphValue {
+            first == 0 ? entries : [row[0..<first], entries].joined()
+        }
+        let entries = first..<input.count
+        let x = input[entries] / call.input
+        return network(replacing(in: input, by: excess(x, sigma: sigma) * inputScales)).map { own in
+            let denoised = excess(x, sigma: sigma, output: own[entries]) * height
+            return replacing(in: own, by: (denoised - x * call.skip) / call.output)
+        }
     }
 }
 
@@ -177,7 +189,7 @@ extension TimeConditionedMLP {
             stream = stream + layer(block + ".linear1", shifted.silu)
         }
         let values = layer("output", stream.silu)
-        guard frequencies.isEmpty else { return values }
+        guard hasSingleValues else { return values }
         let slope = x * layer("single.slope", embedding)
         let step = (slope + layer("single.shift", embedding)).applying(.logistic)
         let straight = x * layer("single.factor", embedding)

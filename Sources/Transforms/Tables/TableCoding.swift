@@ -10,17 +10,21 @@ package struct TableCoding: Sendable, Equatable, Codable {
     package let gapMarks: [Double?]
     let needsFloat64: Bool
     /// One for each piece of each quantity.
-    private let curves: ColumnCurves
+    var curves: ColumnCurves
     /// The first curve of each quantity.
-    private let firstCurves: [Int]
+    let firstCurves: [Int]
     /// The share of the rows in each piece, by the places of the curves.
-    private let shares: Packed<Float>
+    let shares: Packed<Float>
+    /// What a network's probability of each piece is multiplied by. They are 1 unless the coding is calibrated for a student.
+    var factors: Packed<Float>
+    /// Of the data.
+    let rowCount: Int
     /// Of the numbers, not of the entries for pieces.
     private var whitening: Whitening?
 
     private static let height = ClassEntries.heightInSigmaData
-    /// Entries are cut to this size, and an excluded piece loses more than their range.
-    private static let largestEntry: Float = 100, penalty: Float = 1000
+    /// Scores are cut to this size, and an excluded piece loses more than their range.
+    private static let largestScore: Float = 100, penalty: Float = 1000
 
     /// Learns the curves from `sample`, and their ends from all `count` rows, which `all` visits.
     init(
@@ -58,6 +62,7 @@ package struct TableCoding: Sendable, Equatable, Codable {
         var known = layout.classShares.makeIterator()
         shares = Packed(layout.quantities.flatMap { $0.entryCount > 0 ? known.next() ?? [] : [1] })
         (self.layout, firstCurves) = (layout, ranges.map(\.lowerBound))
+        (factors, rowCount) = (Packed(pieces.map { _ in 1 }), count)
         gapMarks = zip(bounds, hasGaps).map { range, hasGaps in
             let (least, most) = (range?.lowerBound ?? 0, range?.upperBound ?? 0)
             return hasGaps ? least - (most > least ? (most - least) / 10 : max(1, abs(least))) : nil
@@ -84,6 +89,7 @@ package struct TableCoding: Sendable, Equatable, Codable {
         let counts = layout.quantities.map(\.pieces.count)
         return layout.isIntact(conditionCount: conditionCount) && layout.width == width
             && curves.fits(width: counts.reduce(0, +)) && shares.numbers.count == curves.width
+            && factors.numbers.count == curves.width && rowCount > 0
             && firstCurves == counts.consecutiveRanges.map(\.lowerBound) && gapMarks.count == layout.rules.columnCount
             && whitening?.fits(width: layout.numberCount) ?? true
     }
@@ -115,7 +121,13 @@ package struct TableCoding: Sendable, Equatable, Codable {
             let value = values[quantity.place]
             let piece = quantity.piece(of: value)
             if quantity.hasNumber {
-                numbers.append(curves.encoded(value, at: first + piece, number: number, sigmaData: sigmaData))
+                // Any number would do for a piece of one value. A network would spend its weights on learning random ones by heart.
+                let isSingle = quantity.pieces[piece].lowerBound == quantity.pieces[piece].upperBound
+                numbers.append(
+                    isSingle && quantity.entryCount > 0
+                        ? 0
+                        : quantity.direction(of: piece)
+                            * curves.encoded(value, at: first + piece, number: number, sigmaData: sigmaData))
             }
             for own in 0..<quantity.entryCount {
                 entries.append(((own == piece ? 1 : 0) - shares.numbers[first + own]) * Self.height * sigmaData)
@@ -124,40 +136,56 @@ package struct TableCoding: Sendable, Equatable, Codable {
         return (whitening?.whitened(numbers) ?? numbers) + entries
     }
 
-    /// For each quantity in turn, the piece with the highest entry among those that go with the earlier ones.
-    private func pieces(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Int] {
+    /// Appends a score for each piece of a quantity. It is far below 0 for those that do not go with the `earlier` quantities' pieces.
+    func appendScores(
+        of index: Int, entries: ArraySlice<Float>, earlier: [Int], conditions: [Double], sigmaData: Float,
+        to scores: inout [Float]
+    ) {
+        let (count, start) = (entries.count, scores.count)
+        for (curve, entry) in zip(firstCurves[index]..., entries) {
+            let score = (entry / (Self.height * sigmaData) + shares.numbers[curve]) * factors.numbers[curve]
+            scores.append(min(Self.largestScore, max(-Self.largestScore, score)))
+        }
+        for exclusion in layout.exclusions[index] {
+            let (pairs, cause): ([UInt8], Int) =
+                switch exclusion.cause {
+                case .condition(let own): (exclusion.pairs.numbers, Int(conditions[own]))
+                case .quantity(let own): (exclusion.pairs.numbers, earlier[own])
+                }
+            guard (cause + 1) * count <= pairs.count else { continue }
+            for own in 0..<count { scores[start + own] -= Self.penalty * Float(pairs[cause * count + own]) }
+        }
+    }
+
+    /// Visits each quantity with the curve of its piece, and its z on that curve.
+    func forEachNumber(
+        of row: [Float], pieces: [Int], sigmaData: Float, _ visit: (_ index: Int, _ curve: Int, _ z: Double) -> Void
+    ) {
+        let drawn = Array(row[..<layout.numberCount])
+        var numbers = (whitening?.restored(drawn) ?? drawn).makeIterator()
+        for (index, piece) in pieces.enumerated() {
+            let z = layout.quantities[index].hasNumber ? numbers.next() ?? 0 : 0
+            let direction = layout.quantities[index].direction(of: piece)
+            visit(index, firstCurves[index] + piece, Double(direction * z) / Double(sigmaData))
+        }
+    }
+
+    /// Each quantity in turn takes the piece with the highest score.
+    func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         var (pieces, place, scores) = ([Int](), layout.numberCount, [Float]())
         pieces.reserveCapacity(firstCurves.count)
-        for (index, first) in firstCurves.enumerated() {
+        for index in firstCurves.indices {
             let count = layout.quantities[index].entryCount
             scores.removeAll(keepingCapacity: true)
-            for own in 0..<count {
-                let entry = row[place + own] / (Self.height * sigmaData) + shares.numbers[first + own]
-                scores.append(min(Self.largestEntry, max(-Self.largestEntry, entry)))
-            }
-            for exclusion in layout.exclusions[index] {
-                let (pairs, cause): ([UInt8], Int) =
-                    switch exclusion.cause {
-                    case .condition(let own): (exclusion.pairs.numbers, Int(conditions[own]))
-                    case .quantity(let own): (exclusion.pairs.numbers, pieces[own])
-                    }
-                guard (cause + 1) * count <= pairs.count else { continue }
-                for own in 0..<count { scores[own] -= Self.penalty * Float(pairs[cause * count + own]) }
-            }
+            appendScores(
+                of: index, entries: row[place..<place + count], earlier: pieces, conditions: conditions,
+                sigmaData: sigmaData, to: &scores)
             pieces.append(scores.indices.reduce(0) { scores[$1] >= scores[$0] ? $1 : $0 })
             place += count
         }
-        return pieces
-    }
-
-    func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
-        let drawn = Array(row[..<layout.numberCount])
-        var numbers = (whitening?.restored(drawn) ?? drawn).makeIterator()
         var values = [Double](repeating: 0, count: layout.rules.quantityCount)
-        for (index, piece) in pieces(row, conditions: conditions, sigmaData: sigmaData).enumerated() {
-            let z = layout.quantities[index].hasNumber ? numbers.next() ?? 0 : 0
-            values[layout.quantities[index].place] = curves.value(
-                at: Double(z) / Double(sigmaData), in: curves.columns.numbers[firstCurves[index] + piece])
+        forEachNumber(of: row, pieces: pieces, sigmaData: sigmaData) { index, curve, z in
+            values[layout.quantities[index].place] = curves.value(at: z, in: curves.columns.numbers[curve])
         }
         return layout.rules.row(of: values)
     }
@@ -175,8 +203,9 @@ package struct TableCoding: Sendable, Equatable, Codable {
                 continue
             }
             let (count, first) = (places.count, firstCurves[index])
-            var scores = (row[places] / (Self.height * sigmaData) + Array(shares.numbers[first..<first + count]))
-                .atLeast(-Self.largestEntry).atMost(Self.largestEntry)
+            let probabilities = row[places] / (Self.height * sigmaData) + Array(shares.numbers[first..<first + count])
+            var scores = (probabilities * Array(factors.numbers[first..<first + count]))
+                .atLeast(-Self.largestScore).atMost(Self.largestScore)
             for exclusion in layout.exclusions[index] {
                 let (pairs, causes) = (exclusion.pairs.numbers, exclusion.pairs.numbers.count / count)
                 let cause =
@@ -200,8 +229,12 @@ package struct TableCoding: Sendable, Equatable, Codable {
             numbers = whitening?.restored(drawn) ?? drawn
         }
         // A piece without a number has one value for every z.
-        let z = numbers[layout.quantities.indices.map { numbered.firstIndex(of: $0) ?? 0 }]
+        var z = numbers[layout.quantities.indices.map { numbered.firstIndex(of: $0) ?? 0 }]
         let chosen = curves.width == 1 ? nil : pieces.joined().converted(toFloat64: true) + firstCurves.map(Double.init)
+        let directions = layout.quantities.flatMap { $0.pieces.indices.map($0.direction) }
+        if let chosen, directions.contains(-1) {
+            z = z.converted(toFloat64: true) * row.graph.constant(float64: directions.map(Double.init))[chosen]
+        }
         let values = curves.decoded(z, columns: chosen, sigmaData: sigmaData)
         let places = (0..<layout.rules.quantityCount).map { place in
             layout.quantities.firstIndex { $0.place == place } ?? 0

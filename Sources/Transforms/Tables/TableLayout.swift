@@ -2,7 +2,7 @@ import DMDFiles
 
 /// Which numbers a network draws for a row of a table.
 ///
-/// The values of each quantity are divided into *pieces*: its classes, or its gaps, its frequent values and the rest. The network chooses
+/// The values of each quantity are divided into *pieces*: its classes, or its gaps, its frequent values and the rest or its signs. The network chooses
 /// a piece with one entry for each, and a value within that piece with a single number. These numbers come first in its row.
 package struct TableLayout: Sendable, Equatable, Codable {
     struct Quantity: Sendable, Equatable, Codable {
@@ -13,6 +13,9 @@ package struct TableLayout: Sendable, Equatable, Codable {
 
         var hasNumber: Bool { pieces.count == 1 || pieces.contains { $0.lowerBound < $0.upperBound } }
         var entryCount: Int { pieces.count > 1 ? pieces.count : 0 }
+
+        /// -1 if a network's number falls as the values of this piece rise. With both signs, it then stands for their size.
+        func direction(of piece: Int) -> Float { pieces[piece] == TableLayout.signs[0] ? -1 : 1 }
 
         /// The nearest one.
         func piece(of value: Double) -> Int {
@@ -47,6 +50,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
     private static let frequentShare = 0.05, frequentShareOfZero = 0.01
     /// A pair that no row has is excluded if independent columns would give it to so many rows.
     private static let fewestExpected = 7.0
+    private static let signs = [-ColumnRules.mostValue...0, 0...ColumnRules.mostValue]
 
     var numberCount: Int { quantities.count(where: \.hasNumber) }
     package var width: Int { quantities.reduce(numberCount) { $0 + $1.entryCount } }
@@ -61,6 +65,8 @@ package struct TableLayout: Sendable, Equatable, Codable {
         let columns = fields.values.columns.map(\.field)
         let rules = ColumnRules(columns, rows: rows.map(\.values))
         let numbers = rows.map { rules.quantities(of: $0.values) }
+        let signed = Self.drawnBySize(
+            among: stride(from: 0, to: rows.count, by: 1 + rows.count / 2000).map { numbers[$0] })
         self.rules = rules
         quantities = (0..<rules.quantityCount).filter { !rules.isDetermined($0) }.map { place in
             FileProgress.note()
@@ -68,7 +74,8 @@ package struct TableLayout: Sendable, Equatable, Codable {
             let words = place < columns.count ? columns[place].words : nil
             return Quantity(
                 place: place,
-                pieces: words.map { Self.pieces(ofClasses: values, count: $0.count) } ?? Self.pieces(of: values))
+                pieces: words.map { Self.pieces(ofClasses: values, count: $0.count) }
+                    ?? Self.pieces(of: values, bySign: signed.contains(place)))
         }
         var known: [(cause: Exclusion.Cause, count: Int, pieces: [Int])] = []
         for (place, column) in fields.conditions.columns.enumerated() {
@@ -104,15 +111,42 @@ package struct TableLayout: Sendable, Equatable, Codable {
         return pieces
     }
 
-    private static func pieces(of values: [Double]) -> [ClosedRange<Double>] {
+    private static func pieces(of values: [Double], bySign: Bool) -> [ClosedRange<Double>] {
         let tally = Tally(values.sorted())
         let areCodes = tally.isClosed(mostValues: mostCodes)
         let own = zip(tally.values, tally.counts).filter { value, count in
             let share = value == 0 ? frequentShareOfZero : frequentShare
             return areCodes || value == ColumnRules.gap || Double(count) >= max(5, share * Double(values.count))
         }
-        let rest = -ColumnRules.mostValue...ColumnRules.mostValue
-        return own.map { $0.0...$0.0 } + (own.count < tally.values.count ? [rest] : [])
+        let rest = bySign ? signs : [-ColumnRules.mostValue...ColumnRules.mostValue]
+        return own.map { $0.0...$0.0 } + (own.count < tally.values.count ? rest : [])
+    }
+
+    /// The quantities with both signs whose size depends more on another quantity than their value does, by rank correlation. Against
+    /// that one they form a cross, whose arms a single number cannot keep apart.
+    private static func drawnBySize(among rows: [[Double]]) -> [Int] {
+        func standardRanks(_ values: [Double]) -> [Double] {
+            let sorted = values.sorted()
+            let ranks = values.map { value in Double((0...sorted.count - 1).lastOrFirst { sorted[$0] <= value }) }
+            let mean = ranks.reduce(0, +) / Double(ranks.count)
+            let length = ranks.reduce(1e-9) { $0 + ($1 - mean) * ($1 - mean) }.squareRoot()
+            return ranks.map { ($0 - mean) / length }
+        }
+        let columns = rows[0].indices.prefix(ColumnRules.mostSearched).map { place in rows.map { $0[place] } }
+        let signed = columns.indices.filter { place in
+            [-1.0, 1].allSatisfy { sign in
+                10 * columns[place].count { sign * $0 > 0 && $0 != ColumnRules.gap } >= rows.count
+            }
+        }
+        guard !signed.isEmpty else { return [] }
+        let ranks = columns.map { [standardRanks($0), standardRanks($0.map(abs))] }
+        return signed.filter { place in
+            let others = ranks.indices.filter { $0 != place }.flatMap { ranks[$0] }
+            let strongest = ranks[place].map { own in
+                others.map { abs(zip(own, $0).reduce(0) { $0 + $1.0 * $1.1 }) }.max() ?? 0
+            }
+            return strongest[1] > max(strongest[0], 0.2, 5 / Double(rows.count).squareRoot())
+        }
     }
 
     /// See ``Exclusion/pairs``.

@@ -58,7 +58,7 @@ struct TinyNetworks {
     }
 
     /// Starting weights, moved: some layers start at zero, and through them no gradient would be seen.
-    private static func weights(_ layout: ParameterLayout, seed: UInt64) -> NetworkWeights {
+    static func weights(_ layout: ParameterLayout, seed: UInt64) -> NetworkWeights {
         let weights = NetworkWeights(layout, seed: seed)
         let stream = RandomStream(seed: seed, purpose: .evaluationNoise)
         weights.update { values in
