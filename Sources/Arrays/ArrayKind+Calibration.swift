@@ -28,7 +28,7 @@ extension ArrayKind {
         let denoiser = Denoiser(configuration.network)
         let sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
         let conditions =
-            transform.conditionCount == 0 ? Array(repeating: [], count: count) : try someConditions(count: count)
+            try someConditions(count: count)
         var rows: [Float] = []
         // People's seeds of evaluationNoise must not give the rows of the calibration.
         BatchedDrawing(denoiser, seed: 0, purpose: .calibrationNoise, batch: 500).forEachBatch(

@@ -422,6 +422,7 @@ extension ArrayKind {
 
     /// Returns `count` conditions of the data, in an order that the seed decides.
     package func someConditions(count: Int, seed: UInt64 = 0) throws -> [[Double]] {
+        guard try savedTransform().conditionCount > 0 else { return Array(repeating: [], count: count) }
         let prepared = try preparedExamples()
         let order = SampleOrder(seed: seed, count: prepared.count)
         return try prepared.conditions((0..<count).map { order.sample(at: $0).index })

@@ -9,6 +9,12 @@ extension Regime {
         Rule(\.distil.studentSigmas, "little more noise than a row's numbers vary by") {
             $0.calls == 1 ? $0.studentSigmas(from: 1.4 * $0[\.network.sigmaData]) : $0.usualStudentSigmas
         },
+        // With less noise the classes of a row are certain. Matching then moves only its numbers, to make up for wrong classes.
+        Rule(\.distil.minIndex, "if a row is mostly classes, enough noise to put them in doubt") {
+            let areMostlyClasses =
+                2 * ($0.draft.network.classShares ?? []).joined().count > $0.draft.network.imageChannels
+            return $0.index(of: areMostlyClasses && $0.calls == 1 ? 0.7 * $0[\.network.sigmaData] : $0.lowestSigma)
+        },
         Rule(\.imitate.teacherSteps, 12, "the student needs accurate samples to imitate"),
     ]) {
         // With a smaller batch, the optimiser takes longer than the gradient.

@@ -85,7 +85,7 @@ extension Choices {
     private var highestStart: Double { min(draft.network.prediction.magnifiesErrors ? 5 : 80, knownSigmas.upperBound) }
     private var knownSigmas: ClosedRange<Double> { draft.network.noiseSchedule.range }
 
-    fileprivate var lowestSigma: Double { Self.lowestDeviations * deviation }
+    package var lowestSigma: Double { Self.lowestDeviations * deviation }
     fileprivate var highestSigma: Double {
         max(Self.highestPatterns * min(strongestPattern, highestStart), Self.highestDeviations * deviation)
     }
@@ -106,7 +106,7 @@ extension Choices {
         }
     }
 
-    fileprivate func index(of sigma: Double) -> Int {
+    package func index(of sigma: Double) -> Int {
         (0..<NoiseSchedule.levels).first { Double(draft.network.noiseSchedule.sigma($0)) >= sigma } ?? NoiseSchedule
             .levels - 1
     }
