@@ -52,7 +52,8 @@ class Unconditional:
                 sizes = f"{list(array.shape)}, but {name} has {list(examples.shape[1:])} for an example"
                 raise Error(f"unconditional has the sizes {sizes}") from failure
         if len(np.unique(array)) == 1:
-            if examples is not None and examples.dtype.kind in "iu" and examples[0].size == 1 and array.flat[0] in examples:
+            are_labels = examples is not None and examples.dtype.kind in "iu" and examples[0].size == 1
+            if are_labels and np.any(examples == array.flat[0]):
                 warn(f"unconditional is {array.flat[0]}, which the data have in {name}; it should stand for no class")
             return f"{float(array.flat[0]):.9g}"
         if examples is None:
