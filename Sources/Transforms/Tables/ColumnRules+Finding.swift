@@ -54,6 +54,12 @@ extension ColumnRules {
         return evidence >= leastEvidence && !values.contains(where: \.isNaN) ? values : nil
     }
 
+    /// They count from 0, and equal values all have the highest of theirs.
+    static func ranks(_ values: [Double]) -> [Double] {
+        let sorted = values.sorted()
+        return values.map { value in Double((0...sorted.count - 1).lastOrFirst { sorted[$0] <= value }) }
+    }
+
     /// The classes of a column, sorted by their mean ranks in the two columns that depend most on it.
     private static func similarOrder(of key: Int, count: Int, in columns: [[Double]]) -> [Int] {
         let classes = columns[key].map { Int($0) }
@@ -61,10 +67,7 @@ extension ColumnRules {
         for own in classes { sizes[own] += 1 }
         let profiles = columns.indices.filter { $0 != key }.prefix(mostSearched).map {
             column -> (share: Double, means: [Double]) in
-            let sorted = columns[column].sorted()
-            let ranks = columns[column].map { value in
-                Double((0...sorted.count - 1).lastOrFirst { sorted[$0] <= value })
-            }
+            let ranks = Self.ranks(columns[column])
             let mean = ranks.reduce(0, +) / Double(ranks.count)
             var sums = [Double](repeating: 0, count: count)
             for (own, rank) in zip(classes, ranks) { sums[own] += rank }

@@ -126,8 +126,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
     /// that one they form a cross, whose arms a single number cannot keep apart.
     private static func drawnBySize(among rows: [[Double]]) -> [Int] {
         func standardRanks(_ values: [Double]) -> [Double] {
-            let sorted = values.sorted()
-            let ranks = values.map { value in Double((0...sorted.count - 1).lastOrFirst { sorted[$0] <= value }) }
+            let ranks = ColumnRules.ranks(values)
             let mean = ranks.reduce(0, +) / Double(ranks.count)
             let length = ranks.reduce(1e-9) { $0 + ($1 - mean) * ($1 - mean) }.squareRoot()
             return ranks.map { ($0 - mean) / length }
