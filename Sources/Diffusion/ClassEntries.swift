@@ -1,6 +1,6 @@
 import DMDFiles
-import DMDKernels
-import DMDTensors
+package import DMDKernels
+package import DMDTensors
 import Glibc
 
 /// The last numbers of a table's row, in which each choice among classes has an entry for each class: a (1 - share) for the row's own, and
@@ -16,69 +16,65 @@ package struct ClassEntries: Sendable {
 
     package let height: Float
     /// The places of each choice, counted from the `first` entry.
-    package let choices: [Range<Int>], first: Int
-    package let shares: [Float], logShares: [Float]
+    package let choices: RowChoices, first: Int
+    package let shares: Tensor, logShares: Tensor
     /// The factors of p - share in the network's input. They give each entry about unit variance, and a rare class less.
-    package let inputScales: [Float]
+    package let inputScales: Tensor
 
     /// `shares` has those of the classes of each choice.
     package init(shares: [[Float]], rowWidth: Int, sigmaData: Float) {
-        self.shares = shares.flatMap(\.self)
-        (height, first) = (Self.heightInSigmaData * sigmaData, rowWidth - self.shares.count)
-        (choices, logShares) = (shares.map(\.count).consecutiveRanges, self.shares.map { log(max(1e-6, $0)) })
-        inputScales = self.shares.map { 1 / ($0 * (1 - $0) + 0.02).squareRoot() }
+        let all = shares.flatMap(\.self)
+        func row(_ value: (_ share: Float) -> Float) -> Tensor { Tensor(all.map(value), Shape(all.count)) }
+        (height, first) = (Self.heightInSigmaData * sigmaData, rowWidth - all.count)
+        (choices, self.shares) = (RowChoices(shares.map(\.count).consecutiveRanges), row { $0 })
+        logShares = row { log(max(1e-6, $0)) }
+        inputScales = row { 1 / ($0 * (1 - $0) + 0.02).squareRoot() }
+    }
+
+    /// Sets each `result[row, place]` to `value(row, place)`, in a loop that the compiler can vectorise.
+    @inline(always)
+    private func set(
+        _ result: UnsafeMutablePointer<Float>, stride: Int, rows: Int, _ value: (_ row: Int, _ place: Int) -> Float
+    ) {
+        let count = shares.count
+        for row in 0..<rows {
+            for place in 0..<count { result[row &* stride &+ place] = value(row, place) }
+        }
     }
 
     /// p, `[N, entries]`. Without an `output`, F is 0.
     private func probabilities(_ noisy: Tensor, sigma: [Float], output: Tensor? = nil) -> Tensor {
-        let (width, count) = (noisy.shape.countPerSample, shares.count)
-        let all = Tensor(uninitialized: Shape(sigma.count, count))
-        for (row, sigma) in sigma.enumerated() {
-            let (p, x) = (all.pointer + row * count, noisy.pointer + row * width + first)
-            let gain = height / (sigma * sigma)
-            for place in 0..<count { p[place] = logShares[place] + gain * (x[place] + height * shares[place]) }
-            if let f = output.map({ $0.pointer + row * width + first }) {
-                for place in 0..<count { p[place] += f[place] }
-            }
-            for choice in choices {
-                let most = choice.reduce(-Float.infinity) { $0 > p[$1] ? $0 : p[$1] }
-                for place in choice { p[place] -= most }
-            }
-            VectorMath.exponentiate(p, count: count, least: -20)
-            for choice in choices {
-                let factor = 1 / choice.reduce(0) { $0 + p[$1] }
-                for place in choice { p[place] *= factor }
-            }
+        let (width, count, rows, height) = (noisy.shape.countPerSample, shares.count, sigma.count, height)
+        let (all, gains) = (
+            Tensor(uninitialized: Shape(rows, count)), Tensor(sigma.map { height / ($0 * $0) }, Shape(rows))
+        )
+        let (p, x, gain, share, logShare) = (
+            all.pointer, noisy.pointer + first, gains.pointer, shares.pointer, logShares.pointer
+        )
+        set(p, stride: count, rows: rows) { logShare[$1] + gain[$0] * (x[$0 &* width &+ $1] + height * share[$1]) }
+        if let f = output.map({ $0.pointer + first }) {
+            set(p, stride: count, rows: rows) { p[$0 &* count &+ $1] + f[$0 &* width &+ $1] }
         }
-        return withExtendedLifetime((noisy, output)) { all }
-    }
-
-    /// Turns the `slopes` of a row's probabilities `p` into `factor` times those of their logits.
-    @inline(always)
-    private func throughSoftmax(_ slopes: UnsafeMutablePointer<Float>, times factor: Float, _ p: (Int) -> Float) {
-        for choice in choices {
-            let mean = choice.reduce(0) { $0 + p($1) * slopes[$1] }
-            for place in choice { slopes[place] = factor * p(place) * (slopes[place] - mean) }
-        }
+        choices.softmax(p, stride: count, rows: rows)
+        return withExtendedLifetime((noisy, output, gains)) { all }
     }
 
     /// What the network reads of noisy rows. Their other numbers are multiplied by `scales`.
     func input(_ noisy: Variable, sigma: [Float], scales: [Float]) -> Variable {
         let (width, count) = (noisy.shape.countPerSample, shares.count)
-        let (rows, all) = (Tensor(uninitialized: noisy.shape), probabilities(noisy.value, sigma: sigma))
-        for (row, scale) in scales.enumerated() {
-            let (own, p) = (rows.pointer + row * width, all.pointer + row * count)
-            for place in 0..<first { own[place] = scale * noisy.value.pointer[row * width + place] }
-            for place in 0..<count { own[first + place] = inputScales[place] * (p[place] - shares[place]) }
+        let (rows, all) = (scale(noisy.detached, bySample: scales).value, probabilities(noisy.value, sigma: sigma))
+        let (p, share, inputScale) = (all.pointer, shares.pointer, inputScales.pointer)
+        set(rows.pointer + first, stride: width, rows: sigma.count) {
+            inputScale[$1] * (p[$0 &* count &+ $1] - share[$1])
         }
         return result(of: [noisy], rows) { gradient in
-            let slopes = gradient.copied()
-            for (row, scale) in scales.enumerated() {
-                let (own, p) = (slopes.pointer + row * width, all.pointer + row * count)
-                for place in 0..<first { own[place] *= scale }
-                for place in 0..<count { own[first + place] *= inputScales[place] }
-                throughSoftmax(own + first, times: height / (sigma[row] * sigma[row])) { p[$0] }
+            let slopes = scale(Variable(gradient), bySample: scales).value
+            let (given, gains) = (gradient.pointer + first, sigma.map { height / ($0 * $0) })
+            set(slopes.pointer + first, stride: width, rows: sigma.count) {
+                gains[$0] * inputScale[$1] * given[$0 &* width &+ $1]
             }
+            choices.softmaxBackward(
+                slopes.pointer + first, stride: width, rows: sigma.count, probabilities: all.pointer)
             noisy.slot?.add(slopes)
         }
     }
@@ -91,18 +87,15 @@ package struct ClassEntries: Sendable {
     {
         let (rows, width, count) = (usual.value.copied(), usual.shape.countPerSample, shares.count)
         let all = probabilities(noisy, sigma: sigma, output: output.value)
-        for row in sigma.indices {
-            let (own, p) = (rows.pointer + row * width + first, all.pointer + row * count)
-            for place in 0..<count { own[place] = height * (p[place] - shares[place]) }
-        }
+        let (p, share, height) = (all.pointer, shares.pointer, height)
+        set(rows.pointer + first, stride: width, rows: sigma.count) { height * (p[$0 &* count &+ $1] - share[$1]) }
         withExtendedLifetime(all) {}
         return result(of: [usual, output], rows) { gradient in
-            let (byUsual, byOutput) = (gradient.copied(), Tensor(repeating: 0, output.shape))
-            for (row, scale) in outputScales.enumerated() {
-                for place in row * width + first..<(row + 1) * width {
-                    byOutput.pointer[place] = byUsual.pointer[place] * scale * scale / height
-                    byUsual.pointer[place] = 0
-                }
+            let byOutput = scale(Variable(gradient), bySample: outputScales.map { $0 * $0 / height }).value
+            let byUsual = gradient.copied()
+            for row in sigma.indices {
+                (byOutput.pointer + row * width).update(repeating: 0, count: first)
+                (byUsual.pointer + row * width + first).update(repeating: 0, count: count)
             }
             usual.slot?.add(byUsual)
             output.slot?.add(byOutput)
@@ -112,24 +105,18 @@ package struct ClassEntries: Sendable {
     /// A student's rows with their most probable classes, as they will be written. The gradient is that of the softmax (straight-through:
     /// Bengio et al. 2013), in the units in which ``denoised(_:noisy:output:sigma:outputScales:)`` passes it on.
     func decided(_ soft: Variable) -> Variable {
-        let (rows, width) = (soft.value.copied(), soft.shape.countPerSample)
-        for start in stride(from: first, to: rows.count, by: width) {
-            let entries = rows.pointer + start
-            for choice in choices {
-                let own = choice.max { entries[$0] + height * shares[$0] < entries[$1] + height * shares[$1] }
-                // A row that is not finite must stay so.
-                for place in choice {
-                    entries[place] = height * ((place == own ? 1 : 0) - shares[place]) + 0 * entries[place]
-                }
-            }
-        }
-        return result(of: [soft], rows) { [values = soft.value] gradient in
-            let (slopes, factor) = (gradient.copied(), Self.heightInSigmaData * Self.heightInSigmaData)
-            for start in stride(from: first, to: slopes.count, by: width) {
-                throughSoftmax(slopes.pointer + start, times: factor) {
-                    values.pointer[start + $0] / height + shares[$0]
-                }
-            }
+        let (rows, width, count) = (soft.value.copied(), soft.shape.countPerSample, shares.count)
+        let all = Tensor(uninitialized: Shape(soft.shape[0], count))
+        let (p, entries, share, height) = (all.pointer, rows.pointer + first, shares.pointer, height)
+        set(p, stride: count, rows: all.shape[0]) { entries[$0 &* width &+ $1] / height + share[$1] }
+        set(entries, stride: width, rows: all.shape[0]) { p[$0 &* count &+ $1] }
+        choices.markLargest(entries, stride: width, rows: all.shape[0])
+        set(entries, stride: width, rows: all.shape[0]) { height * (entries[$0 &* width &+ $1] - share[$1]) }
+        return result(of: [soft], rows) { gradient in
+            let slopes = gradient.copied()
+            let (own, factor) = (slopes.pointer + first, Self.heightInSigmaData * Self.heightInSigmaData)
+            set(own, stride: width, rows: all.shape[0]) { factor * own[$0 &* width &+ $1] }
+            choices.softmaxBackward(own, stride: width, rows: all.shape[0], probabilities: all.pointer)
             soft.slot?.add(slopes)
         }
     }

@@ -133,24 +133,25 @@ package func featureDistance(
 package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradient {
     let (count, width) = (generated.shape[0], generated.shape[1])
     func squares(_ rows: Tensor) -> [Float] {
-        (0..<rows.shape[0]).map { rows.buffer[$0 * width..<($0 + 1) * width].reduce(0) { $0 + $1 * $1 } }
+        (0..<rows.shape[0]).map { Float(VectorMath.sums(of: rows.pointer + $0 * width, count: width).squares) }
     }
     let own = squares(generated)
     /// The sum of the distances to other rows, and the sum of the unit vectors from them.
     func distances(to others: Tensor, areOwn: Bool) -> (sum: Double, directions: Variable) {
-        let (inverses, theirs) = (product(generated, others, transposed: true), areOwn ? own : squares(others))
-        var (sum, totals) = (0.0, [Float](repeating: 0, count: count))
+        let inverses = product(generated, others, transposed: true)
+        let theirs = Tensor(areOwn ? own : squares(others), Shape(others.shape[0]))
+        var (sum, totals) = (0.0, [Float]())
         for row in 0..<count {
             let line = inverses.pointer + row * theirs.count
-            var rowSum: Float = 0
-            for (column, square) in theirs.enumerated() {
-                let distance = max(1e-4, own[row] + square - 2 * line[column]).squareRoot()
-                let isItself = areOwn && column == row
-                line[column] = isItself ? 0 : 1 / distance
-                rowSum += isItself ? 0 : distance
-                totals[row] += line[column]
+            func invert(_ columns: Range<Int>) -> SIMD2<Float> {
+                VectorMath.invertDistances(
+                    line + columns.lowerBound, square: own[row], others: theirs.pointer + columns.lowerBound,
+                    count: columns.count)
             }
-            sum += Double(rowSum)
+            let sums = areOwn ? invert(0..<row) + invert(row + 1..<count) : invert(0..<theirs.count)
+            if areOwn { line[row] = 0 }
+            sum += Double(sums[0])
+            totals.append(sums[1])
         }
         let pulled = Variable(product(inverses, others))
         return (sum, blend(Variable(generated), totals, pulled, totals.map { _ in -1 }))

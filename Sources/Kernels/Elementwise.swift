@@ -83,7 +83,9 @@ package enum Elementwise {
         kernel(.repeatRow, byteCount: 4 * rows * count) { memory in
             memory.write(memory.read(row, [count]).broadcastInDim([rows, count], axes: [1]), to: result)
         } computed: {
-            for index in 0..<rows { (result + index * count).update(from: row, count: count) }
+            for index in 0..<rows {
+                Chunk.forEach(count) { Chunk.store(Chunk.load(row + $0, $1), result + index * count + $0, $1) }
+            }
         }
     }
 
@@ -253,17 +255,19 @@ package enum Elementwise {
 
     /// `result = silu(x)`.
     package static func silu(_ x: UnsafePointer<Float>, into result: UnsafeMutablePointer<Float>, count: Int) {
-        map(.silu, x, x, result, count, { value, _ in VectorMath.silu(value) }, { value, _ in value.silu })
+        // A closure of this size would be called for each vector.
+        @inline(always) func body(_ value: Lanes, _: Lanes) -> Lanes { VectorMath.silu(value) }
+        map(.silu, x, x, result, count, body, { value, _ in value.silu })
     }
 
     /// `result = gradient * silu'(x)`.
     package static func siluBackward(
         _ x: UnsafePointer<Float>, gradient: UnsafePointer<Float>, into result: UnsafeMutablePointer<Float>, count: Int
     ) {
-        map(
-            .siluBackward, x, gradient, result, count,
-            { value, gradient in gradient * VectorMath.siluDerivative(value) },
-            { value, gradient in gradient * value.siluDerivative })
+        @inline(always) func body(_ value: Lanes, _ gradient: Lanes) -> Lanes {
+            gradient * VectorMath.siluDerivative(value)
+        }
+        map(.siluBackward, x, gradient, result, count, body, { value, gradient in gradient * value.siluDerivative })
     }
 
     /// `result = gelu(x)`, both of one type.
@@ -387,7 +391,9 @@ package enum Elementwise {
             memory.write(
                 memory.read(x, [samples, count]) * memory.factors(factors, [samples, count]), to: result)
         } computed: {
-            for n in 0..<samples { scale(x + n * count, by: factors[n], into: result + n * count, count: count) }
+            forEachChunk(samples: samples, count: count) { n, index, lanes in
+                Chunk.store(Chunk.load(x + index, lanes) * factors[n], result + index, lanes)
+            }
         }
     }
 
@@ -402,12 +408,24 @@ package enum Elementwise {
                 memory.read(x, shape) * memory.factors(a, shape) + memory.read(y, shape) * memory.factors(b, shape),
                 to: result)
         } computed: {
-            for n in 0..<samples {
-                let (factorX, factorY) = (a[n], b[n])
-                map(
-                    .blendSamples, x + n * count, y + n * count, result + n * count, count,
-                    { $0 * factorX + $1 * factorY },
-                    { $0 * factorX + $1 * factorY })
+            forEachChunk(samples: samples, count: count) { n, index, lanes in
+                Chunk.store(
+                    Chunk.load(x + index, lanes) * a[n] + Chunk.load(y + index, lanes) * b[n], result + index, lanes)
+            }
+        }
+    }
+
+    /// Visits runs of at most sixteen elements, each within one of the `samples` of `count` elements.
+    @inline(always)
+    private static func forEachChunk(
+        samples: Int, count: Int, _ body: (_ sample: Int, _ index: Int, _ lanes: Int) -> Void
+    ) {
+        ThreadPool.forRanges(samples * count) { range in
+            var (sample, start) = (range.lowerBound / count, range.lowerBound)
+            while start < range.upperBound {
+                let end = min(range.upperBound, (sample + 1) * count)
+                Chunk.forEach(end - start) { offset, lanes in body(sample, start &+ offset, lanes) }
+                (sample, start) = (sample + 1, end)
             }
         }
     }

@@ -198,12 +198,15 @@ package struct GroupNormalization: Hashable, Sendable {
     ) {
         for n in 0..<samples {
             let (sumP, sumPX) = (sums + n * 2 * channels, sums + (n * 2 + 1) * channels)
-            for c in 0..<channels {
-                let scale = 1 + (modulation.map { $0[n * 2 * channels + c] } ?? 0)
-                parameters.gamma?[c] += scale * sumPX[c]
-                parameters.beta?[c] += scale * sumP[c]
-                parameters.modulation?[n * 2 * channels + c] = affine.gamma[c] * sumPX[c] + affine.beta[c] * sumP[c]
-                parameters.modulation?[(n * 2 + 1) * channels + c] = sumP[c]
+            Chunk.forEach(channels) { c, lanes in
+                func load(_ row: UnsafePointer<Float>) -> Lanes { Chunk.load(row + c, lanes) }
+                let (p, px) = (load(sumP), load(sumPX))
+                let scale = 1 + (modulation.map { load($0 + n * 2 * channels) } ?? .zero)
+                if let gamma = parameters.gamma { Chunk.store(load(gamma) + scale * px, gamma + c, lanes) }
+                if let beta = parameters.beta { Chunk.store(load(beta) + scale * p, beta + c, lanes) }
+                guard let own = parameters.modulation.map({ $0 + n * 2 * channels + c }) else { return }
+                Chunk.store(load(affine.gamma) * px + load(affine.beta) * p, own, lanes)
+                Chunk.store(p, own + channels, lanes)
             }
         }
     }
@@ -277,16 +280,14 @@ package struct GroupNormalization: Hashable, Sendable {
                 var (m1, m2): (Float, Float) = (0, 0)
                 let channelRange = group * channelsPerGroup..<(group + 1) * channelsPerGroup
                 for c in channelRange {
-                    let g = a[c] / rstd[group]
-                    m1 += g * sumP[c]
-                    m2 += g * sumPX[c]
+                    m1 += a[c] * sumP[c]
+                    m2 += a[c] * sumPX[c]
                 }
+                // a is g rstd, so these sums lack only the division.
                 let size = Float(pixels * channelsPerGroup)
-                (m1, m2) = (m1 / size, m2 / size)
-                for c in channelRange {
-                    k1[c] = -rstd[group] * rstd[group] * m2
-                    k0[c] = -rstd[group] * m1 - mean[group] * k1[c]
-                }
+                let slope = -rstd[group] * m2 / size
+                let offset = -m1 / size - mean[group] * slope
+                for c in channelRange { (k1[c], k0[c]) = (slope, offset) }
             }
             let addend = arrays.addend.map { UnsafePointer($0 + panel.offset) }
             Chunk.forEach(panelChannels) { offset, count in
@@ -353,11 +354,11 @@ package struct GroupNormalization: Hashable, Sendable {
             Chunk.store(sum, sums + offset, count)
             Chunk.store(square, squares + offset, count)
         }
-        let size = Double(pixels)
+        let (size, share) = (Double(pixels), 1 / Double(pixels))
         for group in 0..<panelChannels / channelsPerGroup {
             let range = group * channelsPerGroup..<(group + 1) * channelsPerGroup
             var mean = 0.0
-            for c in range { mean += Double(pivots[c]) + Double(sums[c]) / size }
+            for c in range { mean += Double(pivots[c]) + Double(sums[c]) * share }
             mean /= Double(channelsPerGroup)
             var deviation = 0.0
             for c in range {

@@ -5,8 +5,8 @@ import CDMDVector
 import DMDDevices
 import Synchronization
 
-/// Products of row-major float matrices. Our pool divides them into fixed tiles, and a library computes each tile on one
-/// thread.
+/// Products of row-major float matrices. Our pool divides them into fixed tiles, and each tile is computed on one thread, most
+/// by a library.
 package enum MatrixProduct {
     /// `c = alpha a b + beta c`. `a` and `b` may be stored transposed.
     ///
@@ -30,13 +30,34 @@ package enum MatrixProduct {
             let (height, width) = mirrors ? (stripRows, columns) : tile(rows: rows, inner: inner, columns: columns)
             let across = (columns + width - 1) / width
             let usesOpenBLAS = isGradient && columns * max(rows, inner) >= 1 << 16 && prefersOpenBLAS
-            ThreadPool.forEach((rows + height - 1) / height * across) { tile in
+            let usesPanels = suitsPanels(rows: rows, inner: inner, columns: columns, transposedB: transposedB)
+            ThreadPool.forEach((rows + height - 1) / height * across, scratchCount: usesPanels ? 32 * inner : 0) {
+                tile, panel in
                 let (row, column) = (tile / across * height, tile % across * width)
                 let m = min(height, rows - row)
                 let n = mirrors ? row + m : min(width, columns - column)
                 let (left, leftStride) = transposedA ? (a + row, rows) : (a + row * inner, inner)
                 let (right, rightStride) = transposedB ? (b + column * inner, inner) : (b + column, columns)
                 let target = c + row * columns + column
+                if usesPanels {
+                    if beta != 0 && beta != 1 {
+                        for row in 0..<m { for column in 0..<n { target[row &* columns &+ column] *= beta } }
+                    }
+                    let left = PanelProduct.Left(
+                        pointer: left, rowStride: transposedA ? 1 : inner, step: transposedA ? rows : 1)
+                    return Chunk.forBlocks(n, of: 32) { first, width in
+                        let panels = Panels(channels: width, width: 32, rows: inner)
+                        if transposedB {
+                            panels.fill(panel, fromTransposed: right + first * inner)
+                        } else {
+                            panels.fill(panel, from: right + first, stride: columns)
+                        }
+                        if alpha != 1 { for place in 0..<inner * width { panel[place] *= alpha } }
+                        PanelProduct.multiply(
+                            left, rows: m, panel, columns: width, count: inner,
+                            into: .init(pointer: target + first, rowStride: columns, adds: beta != 0))
+                    }
+                }
                 // Inside a parallel region, oneDNN only uses the calling thread. Outside of one, this makes it do so.
                 if omp_in_parallel() == 0 { omp_set_num_threads(1) }
                 if usesOpenBLAS {
@@ -97,6 +118,12 @@ package enum MatrixProduct {
                 }
             }
         }
+    }
+
+    /// True for the layers of a small network, with AVX-512. oneDNN takes a tenth longer for them, since it also copies the left factor.
+    private static func suitsPanels(rows: Int, inner: Int, columns: Int, transposedB: Bool) -> Bool {
+        PanelProduct.width == 32 && max(inner, columns) <= 512 && rows.isMultiple(of: 8) && columns.isMultiple(of: 16)
+            && (!transposedB || inner.isMultiple(of: 16))
     }
 
     /// A symmetric result is computed in strips of this many rows, each up to the diagonal.

@@ -24,6 +24,16 @@ struct Panels {
             }
         }
     }
+
+    /// The same for a matrix `[channels, rows]`. Its rows must be a multiple of 16 too.
+    func fill(_ panels: UnsafeMutablePointer<Float>, fromTransposed matrix: UnsafePointer<Float>) {
+        for channel in stride(from: 0, to: channels, by: 16) {
+            let (offset, rowStride) = group(channel)
+            for row in stride(from: 0, to: rows, by: 16) {
+                shim_transpose(matrix + channel * rows + row, rows, panels + offset + row * rowStride, rowStride)
+            }
+        }
+    }
 }
 
 /// Small matrix products whose sums stay in registers: `[8, count]` times `[count, columns]`.

@@ -7,9 +7,9 @@ package func add(_ a: Variable, _ b: Variable) -> Variable {
     precondition(a.shape == b.shape, "add: \(a.shape) and \(b.shape)")
     let sum = Tensor(uninitialized: a.shape, a.value.elementType)
     Elementwise.add(a.value.activations, b.value.activations, into: sum.activations, count: sum.count)
-    return result(of: [a, b], sum) { gradient in
-        a.slot?.add(gradient)
-        b.slot?.add(gradient)
+    return result(of: [a, b], sum) { [slots = (a.slot, b.slot)] gradient in
+        slots.0?.add(gradient)
+        slots.1?.add(gradient)
     }
 }
 
@@ -90,16 +90,28 @@ package func withWaves(_ x: Variable, frequencies: [Float]) -> Variable {
     }
 }
 
-/// y = x Wᵀ + b. Shapes: x `[N, K]`, weight `[M, K]`, bias `[M]`, result `[N, M]`.
-package func linear(_ x: Variable, weight: Variable, bias: Variable?) -> Variable {
+/// y = x Wᵀ + b + addend. Shapes: x `[N, K]`, weight `[M, K]`, bias `[M]`, addend and result `[N, M]`.
+///
+/// Traps: with an addend but no bias.
+package func linear(_ x: Variable, weight: Variable, bias: Variable?, plus addend: Variable? = nil) -> Variable {
     let (rows, inner, columns) = (x.shape[0], x.shape[1], weight.shape[0])
     precondition(weight.shape[1] == inner, "linear: input \(x.shape), weight \(weight.shape)")
     let y = Tensor(uninitialized: Shape(rows, columns))
-    if let bias { Elementwise.repeatRow(bias.value.pointer, into: y.pointer, rows: rows, count: columns) }
+    if let addend {
+        guard let bias, addend.shape == y.shape else {
+            preconditionFailure("linear: no bias, or an addend \(addend.shape)")
+        }
+        Elementwise.addToPixels(
+            addend.value.activations, bias.value.pointer, into: y.activations, samples: 1, pixels: rows,
+            channels: columns)
+    } else if let bias {
+        Elementwise.repeatRow(bias.value.pointer, into: y.pointer, rows: rows, count: columns)
+    }
     MatrixProduct.multiply(
         x.value.pointer, weight.value.pointer, transposedB: true, into: y.pointer, rows: rows, inner: inner,
         columns: columns, beta: bias == nil ? 0 : 1)
-    return result(of: [x, weight] + (bias.map { [$0] } ?? []), y) { gradient in
+    return result(ofSlots: [x.slot, weight.slot, bias?.slot, addend?.slot], y) { [addendSlot = addend?.slot] gradient in
+        addendSlot?.add(gradient)
         if let slot = weight.slot {
             MatrixProduct.multiply(
                 gradient.pointer, transposedA: true, x.value.pointer, into: slot.accumulator, rows: columns,

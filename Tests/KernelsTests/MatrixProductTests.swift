@@ -13,6 +13,7 @@ private struct Sizes: Sendable, CustomTestStringConvertible {
         Sizes(rows: 16, inner: 65, columns: 3), Sizes(rows: 17, inner: 16, columns: 64),
         Sizes(rows: 259, inner: 3, columns: 5),  // more than one tile of rows
         Sizes(rows: 130, inner: 64, columns: 259),  // and of columns
+        Sizes(rows: 264, inner: 48, columns: 80), Sizes(rows: 8, inner: 21, columns: 16),  // made of panels
         Sizes(rows: 261, inner: 19, columns: 259),  // large enough for OpenBLAS
     ], [false, true])
 private func matrixProductEqualsDefinition(sizes: Sizes, transposes: Bool) {

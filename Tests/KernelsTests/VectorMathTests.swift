@@ -47,6 +47,15 @@ import Testing
         #expect(VectorMath.log(Lanes(repeating: 1)) == .zero)
     }
 
+    @Test("asinh is right to 2e-7 for both signs, and keeps NaN")
+    func inverseHyperbolicSine() {
+        let given = numbers(99, seed: 1).enumerated().map { $1 * powf(10, Float($0 % 20 - 5)) }
+        var x = given + [.nan]
+        VectorMath.inverseHyperbolicSines(&x, count: 100)
+        #expect(zip(x, given.map { asinh(Double($0)) }).allSatisfy { abs(Double($0) - $1) < 2e-7 * max(1, abs($1)) })
+        #expect(x[99].isNaN)
+    }
+
     @Test("sin and cos of turns are right to 3e-7, and exact at the quarter turns")
     func sineAndCosine() {
         let worst = largest(0...0.999_999_94) { u in

@@ -1,3 +1,4 @@
+import DMDKernels
 package import DMDTensors
 
 /// The gradients of one DMD2 iteration on one microbatch (Yin et al. 2024, section 4). Knows neither ranks nor files.
@@ -236,7 +237,10 @@ package struct DistillationStep: Sendable {
 
     /// Shortens the gradients of single images to ten times the median. That of a logarithm has no bound.
     private func withoutOutliers(_ gradient: Tensor) -> Tensor {
-        let norms = (0..<gradient.shape[0]).map { gradientNorm(gradient.samples($0..<$0 + 1)) }
+        let size = gradient.shape.countPerSample
+        let norms = (0..<gradient.shape[0]).map {
+            Float(VectorMath.sums(of: gradient.pointer + $0 * size, count: size).squares.squareRoot())
+        }
         let most = 10 * norms.sorted()[norms.count / 2]
         return scale(Variable(gradient), bySample: norms.map { $0 > most ? most / $0 : 1 }).value
     }

@@ -1,5 +1,5 @@
+import DMDKernels
 package import DMDTensors
-import Glibc
 
 /// A few numbers that describe an example as people get it, such as its spectrum. Losses compare them with those of real data.
 package protocol ExampleObservables: Sendable {
@@ -87,16 +87,31 @@ package struct RealObservables: Sendable {
 
     /// Formula: 2 asinh(z / 2) of each standardised value z.
     package func rows(values: [Float], _ condition: Condition) -> Tensor {
+        let (own, count) = (halves(values), count)
+        VectorMath.inverseHyperbolicSines(own.pointer, count: own.count)
+        let doubled = scale(Variable(own), by: 2).value
         var numbers: [Float] = []
+        numbers.reserveCapacity(values.count)
         for n in 0..<condition.count {
-            for column in 0..<count { numbers.append(2 * asinh(half(values[n * count + column], column))) }
+            numbers += UnsafeBufferPointer(start: doubled.pointer + n * count, count: count)
             if parts == nil, !observables.describeCondition { numbers += condition.numbers[n] }
             for label in 0..<classes { numbers.append(label == condition.labels[n] ? 2 : 0) }
         }
         return Tensor(numbers, Shape(condition.count, numbers.count / condition.count))
     }
 
-    private func half(_ value: Float, _ column: Int) -> Float { (value - medians[column]) / (2 * spreads[column]) }
+    /// z / 2 for the observables of some examples.
+    private func halves(_ values: [Float]) -> Tensor {
+        let (result, count) = (Tensor(values, Shape(values.count)), count)
+        let (medians, spreads) = (medians.span, spreads.span)
+        for first in stride(from: 0, to: values.count, by: max(1, count)) {
+            let row = result.pointer + first
+            for column in 0..<count {
+                row[column] = (row[column] - medians[unchecked: column]) / (2 * spreads[unchecked: column])
+            }
+        }
+        return result
+    }
 
     /// Rows in the units in which the real ones have the mean 0 and no correlations. There a small difference between two
     /// observables that nearly agree counts as much as each of them.
@@ -114,15 +129,19 @@ package struct RealObservables: Sendable {
     /// The rows of examples, and the gradient by the examples for one by the rows.
     func observe(_ examples: Tensor, _ condition: Condition) -> (rows: Tensor, gradient: (Tensor) -> Tensor) {
         let observations = Self.observe(examples, condition, observables, \.self)
+        let values = observations.flatMap(\.values)
         return (
-            rows(values: observations.flatMap(\.values), condition),
+            rows(values: values, condition),
             { byRows in
                 let (result, size) = (Tensor(uninitialized: examples.shape), examples.shape.countPerSample)
+                let (halves, count, spreads) = (halves(values), count, spreads.span)
                 for (n, observation) in observations.enumerated() {
-                    let byValues = observation.values.enumerated().map { column, value in
-                        let half = half(value, column)
-                        return byRows.pointer[n * width + column] / (spreads[column] * (1 + half * half).squareRoot())
+                    let (own, slopes) = (halves.pointer + n * count, byRows.pointer + n * width)
+                    for column in 0..<count {
+                        own[column] =
+                            slopes[column] / (spreads[unchecked: column] * (1 + own[column] * own[column]).squareRoot())
                     }
+                    let byValues = Array(UnsafeBufferPointer(start: own, count: count))
                     (result.pointer + n * size).update(from: observation.gradient(byValues), count: size)
                 }
                 return result

@@ -76,8 +76,8 @@ package struct TimeConditionedMLP: Backbone {
 
         /// Shapes: x and the result `[N, channels]`.
         func callAsFunction(_ x: Variable, _ embedding: Embedding, _ weights: BoundWeights) -> Variable {
-            let h = add(first(silu(x), weights), embedding.rows(x.shape[0], through: affine, weights))
-            return add(x, second(silu(h), weights))
+            let h = first(features: silu(x), weights, adding: affine(embedding.vector, weights))
+            return second(features: silu(h), weights, adding: x)
         }
     }
 

@@ -97,8 +97,16 @@ package struct LinearLayer: Sendable {
 
     /// Shapes: x `[N, ..., inputs]`, result `[N, ..., outputs]`, of one type. Features `[N, inputs]` are float32.
     package func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
-        guard x.shape.rank == 2 else { return self(x, weights, adding: nil) }
-        let y = linear(x, weight: weights[weight], bias: bias.map { weights[$0] })
+        x.shape.rank == 2 ? self(features: x, weights, adding: nil) : self(x, weights, adding: nil)
+    }
+
+    /// The same for features, plus `addend` if there is one: `[N, outputs]`, or one row for all. Only a layer with a bias takes one.
+    package func callAsFunction(features x: Variable, _ weights: BoundWeights, adding addend: Variable?) -> Variable {
+        var (bias, addend) = (bias.map { weights[$0] }, addend)
+        if let own = bias, let row = addend, row.shape[0] < x.shape[0] {
+            (bias, addend) = (add(own, reshape(row, own.shape)), nil)
+        }
+        let y = linear(x, weight: weights[weight], bias: bias, plus: addend)
         guard let adapter = weights.adapter(of: weight) else { return y }
         let features = reshape(x, Shape(x.shape[0], 1, x.shape[1]))
         let between = scale(Self.apply(adapter.down, to: features), by: adapter.scale)

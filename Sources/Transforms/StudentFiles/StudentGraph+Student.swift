@@ -1,5 +1,6 @@
 import DMDDiffusion
 import DMDFiles
+import DMDKernels
 package import DMDModels
 package import DMDTensors
 
@@ -100,13 +101,13 @@ extension StudentGraph {
 extension ClassEntries {
     /// p - share for the noisy entries `x`.
     private func excess(_ x: GraphValue, sigma: Float, output: GraphValue? = nil) -> GraphValue {
-        let (lengths, gain) = (choices.map(\.count), height / (sigma * sigma))
-        let owners = choices.enumerated().flatMap { choice, places in places.map { _ in choice } }
-        let offsets: [Float] = zip(logShares, shares).map { $0 + gain * height * $1 }
+        let (lengths, gain) = (choices.places.map(\.count), height / (sigma * sigma))
+        let owners = choices.places.enumerated().flatMap { choice, places in places.map { _ in choice } }
+        let offsets: [Float] = zip(logShares.elements, shares.elements).map { $0 + gain * height * $1 }
         let known = x * gain + offsets
         let logits = output.map { known + $0 } ?? known
         let weights = (logits - logits.reduced(.maximum, lengths: lengths)[owners]).exponential
-        return weights / weights.reduced(.sum, lengths: lengths)[owners] - shares
+        return weights / weights.reduced(.sum, lengths: lengths)[owners] - shares.elements
     }
 
     /// The output with which the formula of a `call` gives the denoised entries.
@@ -118,7 +119,7 @@ extension ClassEntries {
         }
         let entries = first..<input.count
         let x = input[entries] / call.input
-        return network(replacing(in: input, by: excess(x, sigma: sigma) * inputScales)).map { own in
+        return network(replacing(in: input, by: excess(x, sigma: sigma) * inputScales.elements)).map { own in
             let denoised = excess(x, sigma: sigma, output: own[entries]) * height
             return replacing(in: own, by: (denoised - x * call.skip) / call.output)
         }
