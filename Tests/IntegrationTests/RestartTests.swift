@@ -22,16 +22,21 @@ extension ProgramTests {
                 """, to: "table.yaml")
         }
 
-        @Test("Damage that changes neither length nor time of prepared data is found before it is learnt, and repaired")
-        func silentDamage() async throws {
-            let sound = try await sandbox.run("dmd2", command + ["--set", "run.folder=sound"])
-            _ = try await sandbox.run("dmd2", ["run", "table.yaml", "--until", "prepare"])
+        /// It changes neither length nor time of the file.
+        private func damagePreparedData() throws {
             let path = sandbox.path("run/latents/batch-00001.safetensors")
             var (status, bytes) = (stat(), try Data(contentsOf: URL(filePath: path)))
             stat(path, &status)
             bytes[bytes.count - 999] ^= 4
             try bytes.write(to: URL(filePath: path))
             utimensat(AT_FDCWD, path, [status.st_atim, status.st_mtim], 0)
+        }
+
+        @Test("Damage that changes neither length nor time of prepared data is found before it is learnt, and repaired")
+        func silentDamage() async throws {
+            let sound = try await sandbox.run("dmd2", command + ["--set", "run.folder=sound"])
+            _ = try await sandbox.run("dmd2", ["run", "table.yaml", "--until", "prepare"])
+            try damagePreparedData()
             let outcome = try await sandbox.run("dmd2", command)
             #expect(outcome.exitCode == 0 && outcome.weights == sound.weights, "\(outcome)")
             #expect(outcome.errors.contains("making it again"), "\(outcome)")
@@ -51,12 +56,12 @@ extension ProgramTests {
             let (first, text) = (try await trains(in: 1), try Data(contentsOf: rows))
             try Data().write(to: rows)
             kill(first, SIGKILL)
-            _ = try await trains(in: 2)
+            let second = try await trains(in: 2)
             try text.write(to: rows)
-            let file = try FileHandle(forUpdating: URL(filePath: sandbox.path("run/latents/batch-00000.safetensors")))
-            try file.seek(toOffset: 3000)
-            try file.write(contentsOf: [1, 2, 3])
-            _ = try await trains(in: 3)
+            try damagePreparedData()
+            // This launch has so few rows in memory. The next one reads them again.
+            kill(second, SIGKILL)
+            _ = try await trains(in: 4)
             kill(program.processIdentifier, SIGTERM)
             let outcome = try await sandbox.finish(program)
             #expect(

@@ -31,6 +31,7 @@ package struct BatchFiles: Sendable {
         typealias File = (numbers: SafetensorsFile, checksums: BlockChecksums?)
 
         private let files = Mutex<[String: File]>([:])
+        private let contents = Mutex<[Int: [Float]]>([:])
         private static let mostFiles = 200
 
         func file(_ path: String) throws(CheckpointError) -> File {
@@ -42,7 +43,18 @@ package struct BatchFiles: Sendable {
             }
             return file
         }
+
+        /// All values of a file. `read` is called once.
+        func content(_ file: Int, read: () throws(CheckpointError) -> [Float]) throws(CheckpointError) -> [Float] {
+            if let values = contents.withLock({ $0[file] }) { return values }
+            let values = try read()
+            contents.withLock { $0[file] = values }
+            return values
+        }
     }
+
+    /// Files with so few values together stay in memory. For the short rows of a table, reading each took a quarter of a step.
+    private static let mostKeptValues = 1 << 23
 
     /// The content of a file.
     package struct Batch {
@@ -183,7 +195,14 @@ package struct BatchFiles: Sendable {
         for number in numbers {
             let (file, place) = number.quotientAndRemainder(dividingBy: batch)
             let start = place * elementCount
-            values += try self.values(start + places.lowerBound..<start + places.upperBound, in: path(file))
+            let wanted = start + places.lowerBound..<start + places.upperBound
+            guard count * elementCount <= Self.mostKeptValues else {
+                values += try self.values(wanted, in: path(file))
+                continue
+            }
+            values += try openFiles.content(file) { () throws(CheckpointError) in
+                Array(try self.values(0..<range(file).count * elementCount, in: path(file)))
+            }[wanted]
         }
         return values
     }
