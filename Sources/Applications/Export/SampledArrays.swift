@@ -29,6 +29,7 @@ package struct SampledArrays {
             try given.map { rows in (0..<count).map { rows[$0 % rows.count] } }
             ?? kind.someConditions(count: count, seed: seed)
         var examples: [Double] = []
+        examples.reserveCapacity(count * kind.fields(of: transform).values.width)
         let condition = try transform.condition(conditions, seed: seed, sigmaData: kind.sigmaData)
         if let refusal = configuration.network.refusal(of: condition) {
             throw DMDError.argument("conditions: \(refusal)")

@@ -206,6 +206,8 @@ package struct LaunchConfiguration: Sendable, Equatable {
 
     /// The threads of all ranks together, for a command that does their work in one process.
     package var threadsOfAllRanks: Int { ranks * threadsPerRank }
+    /// Those of a tool that works alone. It may run on a smaller machine than the run did.
+    package var threadsOfTool: Int { min(threadsOfAllRanks, ThisMachine.coreCount) }
 
     /// True if the run looks up its hosts: in a file, with a script, or in its Slurm job.
     package func findsHosts(in environment: [String: String] = ProcessInfo.processInfo.environment) -> Bool {

@@ -34,7 +34,7 @@ struct CalibrateCommand: ParsableCommand {
 
     func run() throws {
         let configuration = try RunConfiguration.load(path: config, overrides: overrides.assignments)
-        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         var display = StepsDisplay()
         defer { display.finish() }
         let result = try GanWeightCalibration(configuration, fraction: fraction, updates: updates).run { progress in

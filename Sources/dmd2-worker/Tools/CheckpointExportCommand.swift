@@ -200,7 +200,7 @@ struct CheckpointExportCommand: ParsableCommand {
         if isFolder, FileManager.default.fileExists(atPath: output) {
             throw CommandFailure(.runFolderUnusable, "--output \(output) exists already; choose another name")
         }
-        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let (seed, alpha) = (configuration.run.seed, configuration.distil.loraAlpha)
         if isFolder {
             let written = try export.write(

@@ -45,7 +45,7 @@ struct DoctorCommand: ParsableCommand {
             return
         }
         let configuration = try RunConfiguration.load(path: config, overrides: overrides.assignments)
-        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         Doctor(configuration).examine(report)
     }
 }

@@ -193,7 +193,7 @@ struct SampleCommand: ParsableCommand {
         if labels != nil, !configuration.network.isConditional {
             StandardError.write(line: "--labels has no effect: \(folder.path) is unconditional", from: "dmd2")
         }
-        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let output = try outputPath(of: configuration.run.name)
         try configuration.checkIsNoInput(output)
         let count = images ?? 100
@@ -262,7 +262,7 @@ struct SampleCommand: ParsableCommand {
         }
         let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
         try configuration.checkIsNoInput(output)
-        ThreadPool.configure(threadCount: configuration.launch.threadsOfAllRanks)
+        ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let file = conditions.map { $0.values.joined(separator: ",") }.flatMap { TableFile.canWrite($0) ? $0 : nil }
         let rows = try file.map(kind.conditions(inFile:))
         let given = try rows ?? conditions.map { [try kind.conditions(typed: $0.values)] }
