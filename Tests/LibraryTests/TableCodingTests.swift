@@ -143,6 +143,39 @@ struct TableCodingTests {
         #expect(try kolmogorovDistance(rides.calibratedTransform()) < 0.01)
     }
 
+    private func transform(of rows: [[Double]]) throws -> ArrayTransform {
+        let fields = ArrayTransform.Fields(values: rows[0].indices.map { Field(name: "column \($0)") }, conditions: [])
+        return try ArrayTransform(
+            .table, sizes: [rows[0].count], fields: fields, sample: rows.map { ($0, []) }, whitening: 0)
+    }
+
+    @Test("A value is a class if it is far more frequent than its neighbours, and not if they are as frequent")
+    func spikes() throws {
+        let prices = (0..<6000).map { [Double($0 % 100 + 1)] }
+        #expect(try transform(of: prices).table?.layout.classShares == [])
+        let shares = try transform(of: prices + repeatElement([49], count: 190)).table?.layout.classShares
+        #expect(shares == [[Float(250) / 6190, Float(5940) / 6190]])
+    }
+
+    @Test("A pair is excluded despite one row in 10,000, but not despite more", arguments: [(2, 0.0), (3, 1.0)])
+    func mistakes(count: Int, expected: Double) throws {
+        let pairs: [[Double]] = [[0, 0], [0, 0], [1, 0], [1, 1], [2, 0], [2, 1]]
+        let rows: [[Double]] = (0..<20_000).map { pairs[$0 % 6] } + repeatElement([0, 1], count: count)
+        let transform = try transform(of: rows)
+        let numbers = transform.encoded([0, 1], conditions: [], number: 0, sigmaData: 0.5)
+        #expect(transform.decoded(numbers, conditions: [], sigmaData: 0.5) == [0, expected])
+    }
+
+    @Test("Normal numbers come back with a column's distribution, to a third of its chance error")
+    func fineCurves() throws {
+        let values = (0..<10_000).map { pow(Double($0) + 0.5, 2.5) }
+        let transform = try transform(of: values.map { [$0] })
+        for z in stride(from: -2.5, through: 2.5, by: 0.05) {
+            let value = transform.decoded([Float(z)], conditions: [], sigmaData: 1)[0]
+            #expect(abs(Double(values.count { $0 <= value }) / 10_000 - erfc(-z / sqrt(2)) / 2) < 0.0025)
+        }
+    }
+
     @Test("Ten times the classes need no wider network")
     func manyClasses() throws {
         let (few, many) = (try Rides().transform(), try Rides(zoneCount: 3000, count: 9000).transform())

@@ -61,7 +61,8 @@ extension ColumnCurves {
         var surveys = samples.map { values in
             let sorted = values.sorted()
             let scale = ColumnScale(ranking: sorted)
-            return Survey(scale: scale, ranks: Tally(sorted).segments(scale, mostValues: Tally.mostListed))
+            let ranks = Tally(sorted).segments(scale, mostValues: Tally.mostListed, isFine: true)
+            return Survey(scale: scale, ranks: ranks)
         }
         try all { surveys[$0].add($1) }
         var (columns, segments) = ([Column](), [Segment]())
@@ -154,8 +155,11 @@ struct Tally {
     /// A value that is often repeated gets a flat segment as wide as its share. Between those, the fewest straight segments
     /// follow the ranks as closely as chance knows them (Douglas and Peucker 1973). A step is left out if it is so steep that the
     /// rounding of a z would move the values at its ends.
-    func segments(_ scale: ColumnScale, mostValues: Int = 100) -> [Segment] {
+    ///
+    /// A curve that `isFine` adds much less than chance to the error of a histogram, for several times as many segments.
+    func segments(_ scale: ColumnScale, mostValues: Int = 100, isFine: Bool = false) -> [Segment] {
         let (isClosed, total) = (isClosed(mostValues: mostValues), Double(total))
+        let tolerance = max(0.03, 2 / total.squareRoot()) / (isFine ? 6 : 1)
         var (below, last) = (0.0, -Double.infinity)
         func next(rank: Double) -> Double {
             last = max(last + clearance, NormalDistribution.quantile(min(total - 0.25, max(0.25, rank)) / total))
@@ -164,7 +168,7 @@ struct Tally {
         var (segments, run) = ([Segment](), [(z: Double, value: Double)]())
         for (value, count) in zip(values, counts.map(Double.init)) {
             if isClosed || value == 0 || count >= max(5, total / Double(2 * mostValues)) {
-                segments += straightened(run, scale)
+                segments += straightened(run, scale, tolerance: tolerance)
                 run = []
                 segments.append(
                     Segment(start: next(rank: below), end: next(rank: below + count), low: value, high: value))
@@ -173,14 +177,15 @@ struct Tally {
             }
             below += count
         }
-        return segments + straightened(run, scale)
+        return segments + straightened(run, scale, tolerance: tolerance)
     }
 
-    private func straightened(_ points: [(z: Double, value: Double)], _ scale: ColumnScale) -> [Segment] {
+    private func straightened(_ points: [(z: Double, value: Double)], _ scale: ColumnScale, tolerance: Double)
+        -> [Segment]
+    {
         func segment(_ first: Int, _ last: Int) -> Segment {
             Segment(start: points[first].z, end: points[last].z, low: points[first].value, high: points[last].value)
         }
-        let tolerance = max(0.03, 2 / Double(total).squareRoot())
         var (segments, open) = ([Segment](), points.isEmpty ? [] : [(0, points.count - 1)])
         while let (first, last) = open.popLast() {
             let line = segment(first, last)

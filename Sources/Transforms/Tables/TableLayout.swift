@@ -48,8 +48,13 @@ package struct TableLayout: Sendable, Equatable, Codable {
     private static let mostCodes = 24
     /// The shares of the rows from which on a value, and 0, have a piece of their own.
     private static let frequentShare = 0.05, frequentShareOfZero = 0.01
+    /// Of one quantity. With 30, students of Adult and Shoppers were worse.
+    private static let mostSpikes = 12
     /// A pair that no row has is excluded if independent columns would give it to so many rows.
     private static let fewestExpected = 7.0
+    /// So is one that they would give to a hundred times its rows, if it has at most this share of all. Those rows count as mistakes in
+    /// the data; a student would draw far more of them.
+    private static let mostMistakenShare = 1e-4
     private static let signs = [-ColumnRules.mostValue...0, 0...ColumnRules.mostValue]
 
     var numberCount: Int { quantities.count(where: \.hasNumber) }
@@ -114,12 +119,26 @@ package struct TableLayout: Sendable, Equatable, Codable {
     private static func pieces(of values: [Double], bySign: Bool) -> [ClosedRange<Double>] {
         let tally = Tally(values.sorted())
         let areCodes = tally.isClosed(mostValues: mostCodes)
+        let spikes = spikes(among: tally.counts).map { tally.values[$0] }
         let own = zip(tally.values, tally.counts).filter { value, count in
             let share = value == 0 ? frequentShareOfZero : frequentShare
-            return areCodes || value == ColumnRules.gap || Double(count) >= max(5, share * Double(values.count))
+            return areCodes || value == ColumnRules.gap || spikes.contains(value)
+                || Double(count) >= max(5, share * Double(values.count))
         }
         let rest = bySign ? signs : [-ColumnRules.mostValue...ColumnRules.mostValue]
         return own.map { $0.0...$0.0 } + (own.count < tally.values.count ? rest : [])
+    }
+
+    /// The places of the values that are far more frequent than their neighbours, such as a list price or a legal limit. Such a value
+    /// has a cause of its own, so its rows differ from theirs in other columns too.
+    private static func spikes(among counts: [Int]) -> [Int] {
+        let fewestRows = max(20, counts.reduce(0, +) / 1000)
+        let all = counts.indices.filter { place in
+            guard counts[place] >= fewestRows else { return false }
+            let near = counts[max(0, place - 3)..<min(counts.count, place + 4)].sorted()
+            return counts[place] >= 3 * near[(near.count - 1) / 2]
+        }
+        return Array(all.sorted { counts[$0] > counts[$1] }.prefix(mostSpikes))
     }
 
     /// The quantities with both signs whose size depends more on another quantity than their value does, by rank correlation. Against
@@ -151,18 +170,19 @@ package struct TableLayout: Sendable, Equatable, Codable {
     /// See ``Exclusion/pairs``.
     private static func excludedPairs(_ first: [Int], _ firstCount: Int, _ second: [Int], _ secondCount: Int) -> [UInt8]
     {
-        var isSeen = [Bool](repeating: false, count: firstCount * secondCount)
+        var seen = [Double](repeating: 0, count: firstCount * secondCount)
         var sizes = (
             first: [Double](repeating: 0, count: firstCount), second: [Double](repeating: 0, count: secondCount)
         )
         for (a, b) in zip(first, second) {
-            isSeen[a * secondCount + b] = true
+            seen[a * secondCount + b] += 1
             sizes.first[a] += 1
             sizes.second[b] += 1
         }
-        return isSeen.indices.map { pair in
+        return seen.indices.map { pair in
             let expected = sizes.first[pair / secondCount] * sizes.second[pair % secondCount] / Double(first.count)
-            return !isSeen[pair] && expected >= fewestExpected ? 1 : 0
+            let isMistake = seen[pair] <= mostMistakenShare * Double(first.count)
+            return isMistake && expected >= max(fewestExpected, 100 * seen[pair]) ? 1 : 0
         }
     }
 
