@@ -34,7 +34,7 @@ extension ArrayKind {
     var transformFile: String { layout.latents + "/transform.json" }
     private var sourceFile: String { layout.latents + "/source.json" }
     package var sigmaData: Float { Float(configuration.network.sigmaData) }
-    private var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
+    fileprivate var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
 
     package func preparation(of source: any ExampleSource) throws -> Preparation {
         if let kept = source as? KeptArrays {
@@ -451,6 +451,17 @@ extension ArrayKind {
                     )
                 ],
                 conditions: zip(names, transform.conditionWidths).map { Field(name: $0, sizes: [$1], kind: .float32) })
+    }
+}
+
+extension RunConfiguration {
+    /// Gives the network the rows that the run has begun to learn. Another version may find another layout in the same table.
+    package mutating func keepLearntTableLayout() {
+        let kind = PlainArrayKind(self)
+        guard network.classShares != nil, kind.hasLearnt, let layout = try? kind.savedTransform().table?.layout else {
+            return
+        }
+        (network.classShares, network.imageChannels) = (layout.classShares, layout.width)
     }
 }
 

@@ -119,6 +119,20 @@ struct TableRunTests {
         }
     }
 
+    @Test("A run that continues keeps the layout that it has learnt")
+    func keptLayout() throws {
+        var run = try FileRun()
+        try run.write("codes.csv", lines: ["a,b"] + (0..<600).map { "\($0 % 3),\($0)" })
+        try run.configure("codes.csv") { $0.data.transform = .table }
+        try run.train()
+        try run.write("codes.csv", lines: ["a,b"] + (0..<600).map { "\($0 % 5),\($0)" })
+        for (continuesRun, width) in [(true, 4), (false, 6)] {
+            var configuration = run.configuration
+            try configuration.readNamedFiles(continuesRun: continuesRun)
+            #expect(configuration.network.imageChannels == width)
+        }
+    }
+
     private static func events(_ count: Int = 500) -> [String] {
         var random = SplitMix(seed: 1)
         return ["pt;kind;eta;time;lumi;hits"]

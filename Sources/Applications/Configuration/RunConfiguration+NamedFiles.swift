@@ -25,6 +25,7 @@ extension RunConfiguration {
             let isKnown = ControlEnvironment.isRestart && kind is any ArrayKind && useRecordedNetwork()
             network.savesMemory = savesMemory
             if !isKnown { try type(of: kind).readFiles(into: &self) }
+            if continuesRun { keepLearntTableLayout() }
         } catch {
             guard continuesRun, error.isAboutMissingFile, useRecordedNetwork() else { throw error }
         }
