@@ -78,7 +78,7 @@ private struct ArrayBounds {
         let fields = zip(arrays.valueFields + arrays.conditionFields, ranges).map { field, range in
             let content =
                 field.words.map { "(\($0.listed(most: 5)))" } ?? field.time?.text(range ?? 0...0)
-                ?? NumberText.range(range ?? 0...0)
+                ?? NumberText.range(range ?? 0...0, isWhole: !field.kind.isFloat)
             return (name: field.name + (field.width == 1 ? "" : " (\(field.width) numbers)"), content: content)
         }
         let named = fields.map { "\($0.name) \($0.content)" }

@@ -20,12 +20,12 @@ package enum NumberText {
     }
 
     /// `from 1.00 to 200`, with more digits if the ends are close together.
-    package static func range(_ range: ClosedRange<Double>) -> String {
+    package static func range(_ range: ClosedRange<Double>, isWhole: Bool = false) -> String {
         let ends = [range.lowerBound, range.upperBound]
         let isNarrow =
             ends[0] < ends[1] && ends[1] - ends[0] < min(1, 0.05 * abs(ends[0]))
             || abs(ends[0]) >= 1e15 && figure(ends[0]) == figure(ends[1])
-        let texts = ends.map { isNarrow ? String(format: "%.15g", $0) : figure($0) }
+        let texts = ends.map { isNarrow || isWhole ? String(format: "%.15g", $0) : figure($0) }
         return "from \(texts[0]) to \(texts[1])"
     }
 

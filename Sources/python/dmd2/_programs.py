@@ -25,6 +25,8 @@ ROUTINE = re.compile(
             r"training runs at .*",
             r".* has these choices",
             r"learns [^;]*",
+            r"in the samples as in the data, .*",
+            r"samples have gaps in .*",
             r"the student (starts from|is that of update) .*",
             r".*; for other conditions the student returns the status .*",
             r"the showers .*; they .*",
