@@ -8,7 +8,9 @@ import Testing
 
 /// Rides whose columns depend on each other in all the ways that a table's coding finds.
 private struct Rides {
-    enum Column: Int, CaseIterable { case borough, zone, start, end, payment, tip, width, length, age, seats, drift }
+    enum Column: Int, CaseIterable {
+        case borough, zone, start, end, payment, tip, width, length, age, seats, drift, booked, fare
+    }
 
     let fields: ArrayTransform.Fields
     let rows: [ArrayTransform.Row]
@@ -24,7 +26,7 @@ private struct Rides {
             values: Column.allCases.map {
                 Field(
                     name: "\($0)", words: words[$0],
-                    time: [.start, .end].contains($0) ? TimeForm(numpyType: "<M8[s]") : nil)
+                    time: [.start, .end, .booked].contains($0) ? TimeForm(numpyType: "<M8[s]") : nil)
             }, conditions: [Field(name: "vehicle", words: ["small", "large"])])
         rows = (0..<count).map { row in
             func draw(_ range: ClosedRange<Int>) -> Double { Double(random.integer(in: range)) }
@@ -35,8 +37,14 @@ private struct Rides {
             let (tip, width) = (isCash == 1 ? 0 : draw(1...900) / 100, draw(0...Int(length)) / 10)
             let (age, seats) = (draw(0...4) == 0 ? .nan : draw(18...90), draw(1...(vehicle == 0 ? 2 : 6)))
             let drift = (2 * draw(0...1) - 1) * (length + draw(1...500))
+            let (booked, fare) = (
+                draw(0...2) == 0 ? .nan : start - 60 * draw(1...600), pow(draw(0...Int(sqrt(length / 10))), 2)
+            )
             return (
-                [Double(zone * 7 % 5), Double(zone), start, end, isCash, tip, width, length / 10, age, seats, drift],
+                [
+                    Double(zone * 7 % 5), Double(zone), start, end, isCash, tip, width, length / 10, age, seats, drift,
+                    booked, fare,
+                ],
                 [vehicle]
             )
         }
@@ -78,7 +86,8 @@ private struct Rides {
             let holds: [Bool] = [
                 Int(own(.borough)) == Int(own(.zone)) * 7 % 5, own(.start).remainder(dividingBy: 60) == 0,
                 ride.isNaN || (0...3000).contains(ride), (own(.payment) == 1) == (own(.tip) == 0),
-                own(.width) <= own(.length),
+                own(.width) <= own(.length), own(.fare) <= own(.length), sqrt(own(.fare)).remainder(dividingBy: 1) == 0,
+                !(own(.booked) > own(.start)),
                 row.conditions[0] == 1 || own(.seats) <= 2, own(.age).isNaN || (18...90).contains(own(.age)),
             ]
             return holds.contains(false)
@@ -110,7 +119,7 @@ struct TableCodingTests {
         // Chance leaves a few rare pairs empty too, which follow these.
         #expect(
             notes[0].contains(
-                "data, zone determines borough; end is never before start; width never exceeds length; "
+                "data, zone determines borough; end is never before start; booked is never after start; width never exceeds length; fare never exceeds length; "
                     + "some values never go together: vehicle with seats, payment with tip"))
         #expect(notes[1].contains("gaps in end, age"))
     }
@@ -122,8 +131,7 @@ struct TableCodingTests {
         mirrored.values[Rides.Column.drift.rawValue].negate()
         let both = try transform.encoded([rides.rows[0], mirrored], sigmaData: 0.5)
         let moved = zip(both[0], both[1]).enumerated().filter { abs($1.0 - $1.1) > 0.5 }.map(\.offset)
-        #expect(
-            moved == [transform.width - 4, transform.width - 3] || moved == [transform.width - 2, transform.width - 1])
+        #expect(moved.count == 2 && moved[0] + 1 == moved[1] && moved[0] > transform.width / 2)
     }
 
     @Test(
@@ -179,7 +187,7 @@ struct TableCodingTests {
     @Test("Ten times the classes need no wider network")
     func manyClasses() throws {
         let (few, many) = (try Rides().transform(), try Rides(zoneCount: 3000, count: 9000).transform())
-        #expect(many.width <= few.width + 2 && few.width < 70)
+        #expect(many.width <= few.width + 2 && few.width < 90)
     }
 
     @Test("Even an untrained student keeps the relations, in the library and as a C file")

@@ -92,44 +92,48 @@ extension ColumnRules {
         return values.isEmpty ? 0 : values[values.count / 2]
     }
 
-    /// A time counts from the latest that is always there before it. Other dates are a day and a time of day.
+    /// A time counts from the latest that is always there before it, or else back from one that is always there after it. Other dates are a day and a time of day.
     private mutating func addTimes(_ times: [Int], _ fields: [Field], _ columns: [[Double]]) {
         func divisor(_ a: Double, _ b: Double) -> Double {
             b == 0 ? a : divisor(b, a.truncatingRemainder(dividingBy: b))
         }
         var done: [Time] = []
-        let earlierCounts = times.map { column in times.count { Self.stays(columns[$0], below: columns[column]) } }
-        for column in times.indices.sorted(by: { earlierCounts[$0] < earlierCounts[$1] }).map({ times[$0] }) {
+        let order = times.map { column in
+            (columns[column].count { $0 == Self.gap }, times.count { Self.stays(columns[$0], below: columns[column]) })
+        }
+        for column in times.indices.sorted(by: { order[$0] < order[$1] }).map({ times[$0] }) {
             let (values, isDate) = (columns[column].filter { $0 < Self.gap }, fields[column].time?.isDate == true)
             guard let least = values.min(), let most = values.max() else { continue }
             let areWhole = values.allSatisfy { $0 == $0.rounded() }
             let step = areWhole ? values.reduce(TimeForm.secondsPerDay) { divisor(abs($1), $0) } : 1
-            let start = done.last { earlier in
-                (fields[earlier.column].time?.isDate == true) == isDate
-                    && earlier.stepSeconds.truncatingRemainder(dividingBy: step) == 0
-                    && !zip(columns[earlier.column], columns[column]).contains { $0 == Self.gap && $1 < Self.gap }
-                    && Self.stays(columns[earlier.column], below: columns[column])
+            let known = done.filter { other in
+                (fields[other.column].time?.isDate == true) == isDate
+                    && other.stepSeconds.truncatingRemainder(dividingBy: step) == 0
+                    && !zip(columns[other.column], columns[column]).contains { $0 == Self.gap && $1 < Self.gap }
             }
+            let earlier = known.last { Self.stays(columns[$0.column], below: columns[column]) }
+            let later = earlier == nil ? known.first { Self.stays(columns[column], below: columns[$0.column]) } : nil
+            let start = earlier ?? later
             let hasClock = start == nil && isDate && step < TimeForm.secondsPerDay
             let time = Time(
-                column: column, stepSeconds: step, range: least...max(most, start?.range.upperBound ?? most),
-                start: start?.column, clock: hasClock ? quantityCount : nil)
+                column: column, stepSeconds: step,
+                range: min(least, later?.range.lowerBound ?? least)...max(most, earlier?.range.upperBound ?? most),
+                start: start?.column, countsBack: later != nil, clock: hasClock ? quantityCount : nil)
             done.append(time)
             all.append(.time(time))
         }
     }
 
-    /// A column gets a limit only if it can take all values of that limit.
     private mutating func addLimits(_ numbers: [Int], _ fields: [Field], _ columns: [[Double]]) {
-        func canTake(_ limit: Int, _ column: Int) -> Bool {
-            let (own, others) = (columns[column].filter { $0 < Self.gap }, columns[limit].filter { $0 < Self.gap })
-            guard fields[column].kind.fitsFloat32 == fields[limit].kind.fitsFloat32, let most = own.max() else {
-                return false
-            }
-            if Tally(own.sorted()).isClosed(mostValues: Tally.mostListed) {
-                return Set(others.filter { $0 < most }).isSubset(of: own)
-            }
-            return Rounding(own).stepsPerUnit == Rounding(own + others).stepsPerUnit
+        func ladder(of column: Int) -> Ladder {
+            let tally = Tally(columns[column].filter { $0 < Self.gap }.sorted())
+            return Ladder(
+                listed: Packed(tally.isClosed(mostValues: Tally.mostListed) ? tally.values : []),
+                stepsPerUnit: Rounding(tally.values).stepsPerUnit)
+        }
+        /// Otherwise equal values would differ once they are written.
+        func roundAlike(_ a: Field, _ b: Field) -> Bool {
+            !a.kind.isFloat || !b.kind.isFloat || a.kind.fitsFloat32 == b.kind.fitsFloat32
         }
         // A limit is complete before the columns below it.
         let medians = numbers.map { Self.median(columns[$0]) }
@@ -137,8 +141,9 @@ extension ColumnRules {
         var limits: [Int: Set<Int>] = [:]
         for column in descending {
             for limit in descending.reversed() where limit != column && limits[column]?.contains(limit) != true {
-                guard Self.stays(columns[column], below: columns[limit]), canTake(limit, column) else { continue }
-                all.append(.atMost(column: column, limit: limit))
+                guard Self.stays(columns[column], below: columns[limit]), roundAlike(fields[column], fields[limit])
+                else { continue }
+                all.append(.atMost(column: column, limit: limit, ladder(of: column)))
                 let implied = columns[limit].contains(Self.gap) ? [] : limits[limit] ?? []
                 limits[column, default: []].formUnion(implied.union([limit]))
             }

@@ -11,7 +11,40 @@ struct ColumnRules: Sendable, Equatable, Codable {
         /// The column has one value for each class of `key`. Its quantity is not drawn.
         case determined(column: Int, key: Int, values: Packed<Double>)
         case time(Time)
-        case atMost(column: Int, limit: Int)
+        case atMost(column: Int, limit: Int, Ladder)
+    }
+
+    /// The values that a column can have: those of a list, or else multiples of a step.
+    struct Ladder: Sendable, Equatable, Codable {
+        /// Ascending, or empty.
+        let listed: Packed<Double>
+        /// See ``ColumnCurves/Column/stepsPerUnit``.
+        let stepsPerUnit: Double
+
+        /// Of a step. Without it, a product's rounding could lose a whole one.
+        private static let slack = 1e-6
+
+        /// The largest that does not exceed the `limit`.
+        func value(upTo limit: Double) -> Double {
+            let values = listed.numbers
+            guard values.isEmpty else { return values[(0...values.count - 1).lastOrFirst { values[$0] <= limit }] }
+            return stepsPerUnit == 0
+                ? limit : min(limit, (limit * stepsPerUnit + Self.slack).rounded(.down) / stepsPerUnit)
+        }
+
+        func value(upTo limit: GraphValue) -> GraphValue {
+            guard !listed.numbers.isEmpty else {
+                return stepsPerUnit == 0
+                    ? limit : ((limit * stepsPerUnit + Self.slack).floor / stepsPerUnit).atMost(limit)
+            }
+            let (values, last) = (limit.graph.constant(float64: listed.numbers), listed.numbers.count - 1)
+            var place = limit * 0
+            for bit in (0..<Int.bitWidth - last.leadingZeroBitCount).reversed() {
+                let next = (place + Float(1 << bit)).atMost(last)
+                place = (limit - values[next]).step.choosing(next, else: place)
+            }
+            return values[place]
+        }
     }
 
     /// On a single axis of years, a network could tell neither night from day, nor how long a ride takes.
@@ -20,8 +53,10 @@ struct ColumnRules: Sendable, Equatable, Codable {
         /// All its times are multiples of this, unless it is 1.
         let stepSeconds: Double
         let range: ClosedRange<Double>
-        /// The column of an earlier time, from which the quantity counts.
+        /// The column of another time, from which the quantity counts.
         var start: Int?
+        /// True if that is the later one.
+        var countsBack = false
         /// The quantity for the time of day. The column's own then counts days.
         var clock: Int?
 
@@ -55,7 +90,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
             case .determined(let column, let key, let values):
                 columns ~= column && columns ~= key && !values.numbers.isEmpty
             case .time(let time): columns ~= time.column && columns ~= time.start ?? 0 && quantities ~= time.clock ?? 0
-            case .atMost(let column, let limit): columns ~= column && columns ~= limit
+            case .atMost(let column, let limit, _): columns ~= column && columns ~= limit
             }
         }
     }
@@ -91,8 +126,10 @@ struct ColumnRules: Sendable, Equatable, Codable {
                 row[time.column] =
                     seconds > Self.mostValue
                     ? Self.gap : min(time.range.upperBound, max(time.range.lowerBound, seconds))
-            case .atMost(let column, let limit):
-                if row[column] < Self.mostValue { row[column] = min(row[column], row[limit]) }
+            case .atMost(let column, let limit, let ladder):
+                if row[limit] < row[column], row[column] < Self.mostValue {
+                    row[column] = ladder.value(upTo: row[limit])
+                }
             }
         }
         return row[..<columnCount].map { $0 > Self.mostValue ? .nan : $0 }
@@ -119,8 +156,10 @@ struct ColumnRules: Sendable, Equatable, Codable {
                 if let start = time.start { seconds = seconds + own(start) }
                 changed[time.column] = keepingGaps(
                     seconds, seconds.atLeast(time.range.lowerBound).atMost(time.range.upperBound))
-            case .atMost(let column, let limit):
-                changed[column] = keepingGaps(own(column), own(column).atMost(own(limit)))
+            case .atMost(let column, let limit, let ladder):
+                let lowered = ladder.value(upTo: own(limit).atMost(own(column)))
+                changed[column] = keepingGaps(
+                    own(column), (own(limit) - own(column)).step.choosing(own(column), else: lowered))
             }
         }
         let columns = changed.keys.sorted()
@@ -139,8 +178,9 @@ struct ColumnRules: Sendable, Equatable, Codable {
             switch $0 {
             case .ordered: nil
             case .determined(let column, let key, _): "\(names[key]) determines \(names[column])"
-            case .time(let time): time.start.map { "\(names[time.column]) is never before \(names[$0])" }
-            case .atMost(let column, let limit): "\(names[column]) never exceeds \(names[limit])"
+            case .time(let time):
+                time.start.map { "\(names[time.column]) is never \(time.countsBack ? "after" : "before") \(names[$0])" }
+            case .atMost(let column, let limit, _): "\(names[column]) never exceeds \(names[limit])"
             }
         }
     }

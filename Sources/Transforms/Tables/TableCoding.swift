@@ -146,14 +146,21 @@ package struct TableCoding: Sendable, Equatable, Codable {
             let score = (entry / (Self.height * sigmaData) + shares.numbers[curve]) * factors.numbers[curve]
             scores.append(min(Self.largestScore, max(-Self.largestScore, score)))
         }
-        for exclusion in layout.exclusions[index] {
-            let (pairs, cause): ([UInt8], Int) =
-                switch exclusion.cause {
-                case .condition(let own): (exclusion.pairs.numbers, Int(conditions[own]))
-                case .quantity(let own): (exclusion.pairs.numbers, earlier[own])
+        layout.exclusions[index].withUnsafeBufferPointer { exclusions in
+            var own = scores.mutableSpan
+            for place in exclusions.indices {
+                let cause =
+                    switch exclusions[place].cause {
+                    case .condition(let other): Int(conditions[other])
+                    case .quantity(let other): earlier[other]
+                    }
+                exclusions[place].pairs.numbers.withUnsafeBufferPointer { pairs in
+                    guard cause >= 0, (cause + 1) * count <= pairs.count else { return }
+                    for piece in 0..<count where pairs[cause &* count &+ piece] != 0 {
+                        own[start + piece] -= Self.penalty
+                    }
                 }
-            guard (cause + 1) * count <= pairs.count else { continue }
-            for own in 0..<count { scores[start + own] -= Self.penalty * Float(pairs[cause * count + own]) }
+            }
         }
     }
 
