@@ -38,7 +38,11 @@ package struct Copies: Codable, Sendable, Equatable {
     /// The verdict on the examples of the student or the teacher.
     package func finding(on generator: String) -> String {
         let shares = [share, noiseFloor].map { "\(Int((100 * $0).rounded()))%" }
-        let answer = areFound ? "The \(generator) copies training examples" : "No copying by the \(generator) was found"
+        let unsure = "The \(generator) may copy training examples, but too few others are held out to be sure"
+        let answer =
+            areFound
+            ? "The \(generator) copies training examples"
+            : share > noiseFloor + 0.1 ? unsure : "No copying by the \(generator) was found"
         return
             "\(answer): \(shares[0]) of its examples lie next to one of \(NumberText.count(compared)) training examples, "
             + "and by chance \(shares[1]) of other real ones do."

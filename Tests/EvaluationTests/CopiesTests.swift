@@ -28,6 +28,9 @@ struct CopiesTests {
         #expect(copied.areFound && abs(copied.share - copied.noiseFloor - 0.1) < 0.02)
         #expect(copied.finding(on: "student").hasPrefix("The student copies training examples"))
         #expect(copied.differences.map { $0.hasSuffix("% of the samples are copies of training examples") } == [true])
+        let unsure = Copies(
+            Array(search(learnt)[..<4] + search(fresh)[..<16]), heldOut: Array(heldOut[..<20]), compared: 1500)
+        #expect(!unsure.areFound && unsure.finding(on: "student").hasPrefix("The student may copy"))
         #expect(search(learnt).map(\.place) == Array(0..<1000))
         #expect(!Copies(search(fresh), heldOut: heldOut, compared: 1500).areFound)
         #expect(!Copies(search(fresh.map { $0 / 2 }), heldOut: heldOut, compared: 1500).areFound)

@@ -42,7 +42,9 @@ ROUTINE = re.compile(
         ]
     )
 )
-BAD_ENDING = re.compile(r"^(?:the student is unhealthy|stopped before the end).*", re.MULTILINE)
+BAD_ENDING = re.compile(
+    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy)).*", re.MULTILINE
+)
 # The command's cures, as a caller in Python follows them.
 CURES = {
     r"--(fresh|named)": r"\1=True",
