@@ -4,7 +4,9 @@ import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDFiles
 import DMDKernels
+import DMDModels
 import DMDRuns
 import DMDTensors
 package import DMDTraining
@@ -12,8 +14,8 @@ package import DMDTraining
 extension Pace {
     /// Starting and ending the programs.
     private static let startAndEndSeconds = 5.0
-    /// Reading a batch.
-    private static let secondsPerExample = 5e-6, secondsPerNumber = 4e-9
+    /// Reading a batch from files, and from memory.
+    private static let secondsPerExample = 5e-6, secondsPerNumber = 4e-9, secondsPerKeptExample = 1e-6
 
     /// Times the stages of a run on random data, for about `secondsEach`. The distillation is most of a run, so it is timed six times
     /// as long.
@@ -25,15 +27,21 @@ extension Pace {
         let ranksPerNode = max(1, ThisMachine.coreCount / run.launch.threadsPerRank)
         let bytes = run.rankBytes(ranksPerNode: ranksPerNode, dataBytes: DataBytes())
         let threads = max(1, min(run.launch.ranks, ranksPerNode, (MachineMemory.availableByteCount ?? 0) / (2 * bytes)))
+        let size = run.network.imageShape.count
+        let isKept = sample.preparation?.parts.first?.files.stayInMemory(elementCount: size) == true
+        let reading = isKept ? Self.secondsPerKeptExample : Self.secondsPerExample
         self = try InProcessCommunicator.run(rankCount: threads) { [observables = sample.observables] in
-            try Pace(run, observables, ranksPerNode: ranksPerNode, Stopwatch(ranks: $0, seconds: secondsEach))
+            try Pace(
+                run, observables, ranksPerNode: ranksPerNode, secondsPerExample: reading,
+                Stopwatch(ranks: $0, seconds: secondsEach))
         }[0]
         (data, startSeconds) = (try DataForecast(run, preparation: sample.preparation), Self.startAndEndSeconds)
     }
 
     /// The steps and calls, with the work of rank 0.
     private init(
-        _ run: RunConfiguration, _ observables: any ExampleObservables, ranksPerNode: Int, _ stopwatch: Stopwatch
+        _ run: RunConfiguration, _ observables: any ExampleObservables, ranksPerNode: Int, secondsPerExample: Double,
+        _ stopwatch: Stopwatch
     ) throws {
         self.init()
         let (ranks, plan, benchmark) = (run.launch.ranks, StagePlan(run), CycleBenchmark(run, cycles: 1))
@@ -66,7 +74,7 @@ extension Pace {
             }
             let reading =
                 Double(stage.readsEachBatch ? own * stage.batch / stage.microbatches : 0)
-                * (Self.secondsPerExample + Self.secondsPerNumber * Double(images.source.elementCount))
+                * (secondsPerExample + Self.secondsPerNumber * Double(images.source.elementCount))
             return updated.reduce(slowdown * (computing + reading)) { sum, index in
                 sum + Self.updateSeconds
                     + ReductionForecast(

@@ -53,8 +53,8 @@ package struct BatchFiles: Sendable {
         }
     }
 
-    /// Files with so few values together stay in memory. For the short rows of a table, reading each took a quarter of a step.
-    private static let mostKeptValues = 1 << 23
+    /// True if the files have at most 32 MiB together. For the short rows of a table, reading each took a quarter of a step.
+    package func stayInMemory(elementCount: Int) -> Bool { count * elementCount <= 1 << 23 }
 
     /// The content of a file.
     package struct Batch {
@@ -196,7 +196,7 @@ package struct BatchFiles: Sendable {
             let (file, place) = number.quotientAndRemainder(dividingBy: batch)
             let start = place * elementCount
             let wanted = start + places.lowerBound..<start + places.upperBound
-            guard count * elementCount <= Self.mostKeptValues else {
+            guard stayInMemory(elementCount: elementCount) else {
                 values += try self.values(wanted, in: path(file))
                 continue
             }
