@@ -126,15 +126,19 @@ package func featureDistance(
     return LossGradient(loss: loss.loss, gradient: slope)
 }
 
+/// |x|² of each sample.
+func squaredNorms(_ samples: Tensor) -> [Double] {
+    let size = samples.shape.countPerSample
+    return (0..<samples.shape[0]).map { VectorMath.sums(of: samples.pointer + $0 * size, count: size).squares }
+}
+
 /// The energy distance between two sets of rows (Székely and Rizzo 2013), without the term that only depends on the real ones,
 /// and its derivative by the generated ones. Each real row draws all generated ones, however far, so rare kinds are not forgotten.
 ///
 /// Formula: 2 mean |x - r| - mean |x - x'|, over all pairs of different rows. Shapes: `[N, K]` and `[M, K]`.
 package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradient {
-    let (count, width) = (generated.shape[0], generated.shape[1])
-    func squares(_ rows: Tensor) -> [Float] {
-        (0..<rows.shape[0]).map { Float(VectorMath.sums(of: rows.pointer + $0 * width, count: width).squares) }
-    }
+    let count = generated.shape[0]
+    func squares(_ rows: Tensor) -> [Float] { squaredNorms(rows).map { Float($0) } }
     let own = squares(generated)
     /// The sum of the distances to other rows, and the sum of the unit vectors from them.
     func distances(to others: Tensor, areOwn: Bool) -> (sum: Double, directions: Variable) {

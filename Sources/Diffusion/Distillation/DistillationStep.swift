@@ -1,4 +1,3 @@
-import DMDKernels
 package import DMDTensors
 
 /// The gradients of one DMD2 iteration on one microbatch (Yin et al. 2024, section 4). Knows neither ranks nor files.
@@ -237,10 +236,7 @@ package struct DistillationStep: Sendable {
 
     /// Shortens the gradients of single images to ten times the median. That of a logarithm has no bound.
     private func withoutOutliers(_ gradient: Tensor) -> Tensor {
-        let size = gradient.shape.countPerSample
-        let norms = (0..<gradient.shape[0]).map {
-            Float(VectorMath.sums(of: gradient.pointer + $0 * size, count: size).squares.squareRoot())
-        }
+        let norms = squaredNorms(gradient).map { Float($0.squareRoot()) }
         let most = 10 * norms.sorted()[norms.count / 2]
         return scale(Variable(gradient), bySample: norms.map { $0 > most ? most / $0 : 1 }).value
     }

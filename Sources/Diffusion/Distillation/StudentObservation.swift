@@ -96,10 +96,5 @@ package func denoisingError(_ denoised: Tensor, _ images: Tensor, weights: [Floa
 /// `gradient` belongs to the mean over N images, `[N, H, W, C]`. So each norm is multiplied by N, and the result does
 /// not depend on the size of the batch.
 package func gradientNorm(_ gradient: Tensor) -> Float {
-    let count = gradient.shape.countPerSample
-    var total = 0.0
-    for n in 0..<gradient.shape[0] {
-        total += VectorMath.sums(of: gradient.pointer + n * count, count: count).squares.squareRoot()
-    }
-    return Float(total)
+    Float(squaredNorms(gradient).reduce(0) { $0 + $1.squareRoot() })
 }

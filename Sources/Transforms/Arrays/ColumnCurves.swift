@@ -203,15 +203,11 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
             let all = graph.constant(float64: columns.map(number))
             return chosen.map { all[$0] } ?? all
         }
-        // A binary search in each column's segments.
         var place = each { Double($0.first) }
         let longest = columns.map { $0.places.count - 1 }.max() ?? 0
         if longest > 0 {
             let (last, boundaries) = (each { Double($0.last) }, graph.constant(float64: segments.indices.map(boundary)))
-            for bit in (0..<Int.bitWidth - longest.leadingZeroBitCount).reversed() {
-                let next = (place + Float(1 << bit)).atMost(last)
-                place = (z - boundaries[next]).step.choosing(next, else: place)
-            }
+            place = boundaries.lastPlace(upTo: z, from: place, through: last, mostSteps: longest)
         }
         func own(_ number: (Segment, Column) -> Double) -> GraphValue {
             let table = columns.flatMap { column in column.places.map { number(segments[$0], column) } }
@@ -239,6 +235,17 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
 
 extension ColumnCurves.Segment {
     fileprivate var inverseWidth: Double { end > start ? 1 / (end - start) : 0 }
+}
+
+extension GraphValue {
+    /// The last place of these ascending numbers that does not exceed `value`, by a binary search; `first` if there is none. `last` is at
+    /// most `mostSteps` behind `first`.
+    func lastPlace(upTo value: Self, from first: Self, through last: Self, mostSteps: Int) -> Self {
+        (0..<Int.bitWidth - mostSteps.leadingZeroBitCount).reversed().reduce(first) { place, bit in
+            let next = (place + Float(1 << bit)).atMost(last)
+            return (value - self[next]).step.choosing(next, else: place)
+        }
+    }
 }
 
 extension ClosedRange<Int> {

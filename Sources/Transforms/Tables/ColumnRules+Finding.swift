@@ -92,7 +92,8 @@ extension ColumnRules {
         return values.isEmpty ? 0 : values[values.count / 2]
     }
 
-    /// A time counts from the latest that is always there before it, or else back from one that is always there after it. Other dates are a day and a time of day.
+    /// A time counts from the latest that is always there before it, or else back from one that is always there after it.
+    /// Other dates are a day and a time of day.
     private mutating func addTimes(_ times: [Int], _ fields: [Field], _ columns: [[Double]]) {
         func divisor(_ a: Double, _ b: Double) -> Double {
             b == 0 ? a : divisor(b, a.truncatingRemainder(dividingBy: b))

@@ -38,12 +38,8 @@ struct ColumnRules: Sendable, Equatable, Codable {
                     ? limit : ((limit * stepsPerUnit + Self.slack).floor / stepsPerUnit).atMost(limit)
             }
             let (values, last) = (limit.graph.constant(float64: listed.numbers), listed.numbers.count - 1)
-            var place = limit * 0
-            for bit in (0..<Int.bitWidth - last.leadingZeroBitCount).reversed() {
-                let next = (place + Float(1 << bit)).atMost(last)
-                place = (limit - values[next]).step.choosing(next, else: place)
-            }
-            return values[place]
+            let first = limit * 0
+            return values[values.lastPlace(upTo: limit, from: first, through: first + Float(last), mostSteps: last)]
         }
     }
 
