@@ -219,7 +219,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
                 return other.map { (exclusion.pairs.numbers.count { $0 == 1 }, "\($0) with \(names[quantity.place])") }
             }
         }
-        let columns = pairs.sorted { $0.count > $1.count }.map(\.text).listed(most: 5)
+        let columns = pairs.sorted { $0.count > $1.count }.map(\.text).listed(most: 20)
         return rules.findings(names)
             + (pairs.isEmpty
                 ? []
