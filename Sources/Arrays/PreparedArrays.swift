@@ -92,11 +92,8 @@ package struct PreparedArrays: ExampleSource {
 
     /// Some examples as the transform gives them back.
     package func decoded(_ indices: [Int]) throws(DatasetError) -> [ArrayData.Row] {
-        let (width, numbers) = (transform.width, try rows(indices, places: 0..<transform.width))
-        return try conditions(indices).enumerated().map { index, conditions in
-            let row = Array(numbers[index * width..<(index + 1) * width])
-            return (transform.decoded(row, conditions: conditions, sigmaData: sigmaData), conditions)
-        }
+        let (numbers, conditions) = (try rows(indices, places: 0..<transform.width), try conditions(indices))
+        return Array(zip(transform.decoded(rows: numbers, conditions: conditions, sigmaData: sigmaData), conditions))
     }
 }
 

@@ -65,7 +65,7 @@ package enum NumberKind: String, Sendable, Codable {
     case int16 = "i2", int32 = "i4", int64 = "i8", uint16 = "u2", uint32 = "u4", uint64 = "u8"
 
     package var byteCount: Int { Int(rawValue.dropFirst()) ?? 1 }
-    package var isFloat: Bool { rawValue.hasPrefix("f") }
+    package var isFloat: Bool { self == .float16 || self == .float32 || self == .float64 || self == .float80 }
     package var isSigned: Bool { isFloat || rawValue.hasPrefix("i") }
     /// True if float32 holds every number of this type.
     package var fitsFloat32: Bool { byteCount <= 2 || self == .float32 }

@@ -83,19 +83,17 @@ extension ArrayTransform {
         throws(DMDError)
         -> [[Double]]
     {
-        var examples: [[Double]] = []
-        for (index, row) in conditions.enumerated() {
-            let made = numbers[index * networkPlaces.count..<(index + 1) * networkPlaces.count]
-            let example = decoded(
-                drawn(for: conditions.startIndex + index, row, seed: seed, sigmaData: sigmaData) + made,
-                conditions: row,
-                sigmaData: sigmaData)
-            if table == nil, let place = example.firstIndex(where: { !$0.isFinite }) {
-                throw .argument(
-                    "number \(place) of example \(conditions.startIndex + index) is not finite; check its conditions, \(row)"
-                )
-            }
-            examples.append(example)
+        var (rows, made) = ([Float](), networkPlaces.count)
+        for (index, own) in conditions.enumerated() {
+            rows += drawn(for: conditions.startIndex + index, own, seed: seed, sigmaData: sigmaData)
+            rows += numbers[index * made..<(index + 1) * made]
+        }
+        let examples = decoded(rows: rows, conditions: Array(conditions), sigmaData: sigmaData)
+        guard table == nil else { return examples }
+        for (number, example) in zip(conditions.indices, examples) {
+            guard let place = example.firstIndex(where: { !$0.isFinite }) else { continue }
+            throw .argument(
+                "number \(place) of example \(number) is not finite; check its conditions, \(conditions[number])")
         }
         return examples
     }

@@ -124,6 +124,16 @@ struct TableCodingTests {
         #expect(notes[1].contains("gaps in end, age"))
     }
 
+    @Test("Rows that are decoded together are those that are decoded one by one")
+    func together() throws {
+        let (rides, transform) = (Rides(), try Rides().calibratedTransform())
+        let (drawn, conditions) = (try rides.distorted(rides.transform()), rides.rows.map(\.conditions))
+        let alone = zip(drawn, conditions).map { transform.decoded($0, conditions: $1, sigmaData: 0.5) }
+        let all = transform.decoded(rows: Array(drawn.joined()), conditions: conditions, sigmaData: 0.5)
+        #expect(all.count == alone.count && differingShare(all, alone) == 0)
+        rides.expectRelations(in: all, "together")
+    }
+
     @Test("A number whose size goes with another column is drawn as a sign and a size")
     func signs() throws {
         let (rides, transform) = (Rides(), try Rides().transform())

@@ -35,10 +35,9 @@ package struct SampledArrays {
             throw DMDError.argument("conditions: \(refusal)")
         }
         try sampler.forEachBatch(of: condition, seed: seed) { range, rows in
-            examples += try transform.examples(
-                rows.elements, conditions: conditions[range], seed: seed, sigmaData: kind.sigmaData
-            )
-            .joined()
+            let decoded = try transform.examples(
+                rows.elements, conditions: conditions[range], seed: seed, sigmaData: kind.sigmaData)
+            for example in decoded { examples += example }
             report(range.upperBound)
         }
         (networkCalls, doubt) = (sampler.networkCalls, given.flatMap(transform.doubt(aboutAny:)))

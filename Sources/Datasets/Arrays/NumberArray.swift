@@ -54,9 +54,9 @@ extension NumberArray {
 }
 
 extension Range<Int> {
-    /// Cuts a range of rows, each of `width` numbers, into parts of about a million numbers.
-    package func batches(ofRowsOf width: Int) -> [Range<Int>] {
-        let rows = Swift.max(1, (1 << 20) / Swift.max(1, width))
+    /// Cuts a range of rows, each of `width` numbers, into parts of about so many `numbers`.
+    package func batches(ofRowsOf width: Int, numbers: Int = 1 << 20) -> [Range<Int>] {
+        let rows = Swift.max(1, numbers / Swift.max(1, width))
         return stride(from: lowerBound, to: upperBound, by: rows).map { $0..<Swift.min(upperBound, $0 + rows) }
     }
 }

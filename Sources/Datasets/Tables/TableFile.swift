@@ -160,7 +160,8 @@ package struct TableFile {
             }
         }
         let (widths, separatorByte) = (fields.map(\.width), dialect.separator ?? UInt8(ascii: ","))
-        for batch in (0..<count).batches(ofRowsOf: fields.width) {
+        // Each column passes over a batch, so that should fit the cache.
+        for batch in (0..<count).batches(ofRowsOf: fields.width, numbers: 1 << 15) {
             let numbers = columns.map { $0.numbers(batch) }
             var bytes: [UInt8] = []
             for row in 0..<batch.count {

@@ -13,7 +13,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         /// Each number has its own curve.
         case columns(ColumnCurves)
         /// The numbers are different quantities, among them classes, times and gaps.
-        case table(TableCoding)
+        indirect case table(TableCoding)
         /// The values are energies in parts of a detector: ``EnergyShares``.
         case shares(parts: [Int])
         /// The same numbers by their ranks, which are standard normal already.
@@ -324,6 +324,14 @@ extension ArrayTransform {
         decoded(unwhitened: whitening?.restored(row) ?? row, conditions: conditions, sigmaData: sigmaData)
     }
 
+    /// The same for an example for each of the `conditions`, which is faster for a table.
+    package func decoded(rows: [Float], conditions: [[Double]], sigmaData: Float) -> [[Double]] {
+        if let table, mask == nil { return table.decoded(rows, conditions: conditions, sigmaData: sigmaData) }
+        return conditions.enumerated().map {
+            decoded(Array(rows[$0 * width..<($0 + 1) * width]), conditions: $1, sigmaData: sigmaData)
+        }
+    }
+
     /// The way from a network's numbers to values that can be compared between places; nil if they are such already.
     package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
         if case .unchanged(let levels) = scaling { return levels.observe }
@@ -366,7 +374,7 @@ extension ArrayTransform {
 
     private func unscaled(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
         if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
-        if let table { return table.decoded(row, conditions: conditions, sigmaData: sigmaData) }
+        if let table { return table.decoded(row, conditions: [conditions], sigmaData: sigmaData)[0] }
         let cells =
             if case .columns(let curves) = scaling {
                 curves.decoded(row, sigmaData: sigmaData)

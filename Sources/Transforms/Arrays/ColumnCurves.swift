@@ -56,6 +56,7 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
 
     func value(at z: Double, in column: Column) -> Double {
         let segment = segments.numbers[column.places.lastOrFirst { boundary(before: $0) <= z }]
+        guard segment.low < segment.high else { return segment.high }
         let share = min(1, max(0, (z - segment.start) * segment.inverseWidth))
         let low = column.warped(segment.low)
         let value = column.unwarped(low + (column.warped(segment.high) - low) * share)

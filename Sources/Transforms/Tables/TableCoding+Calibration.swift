@@ -17,34 +17,20 @@ extension TableCoding {
     /// The pieces get factors for their probabilities. The curves get the network's quantiles in place of the normal ones, which is quantile
     /// mapping. Each row has its `conditions`.
     func calibrated(to rows: [Float], conditions: [[Double]], sigmaData: Float) -> Self {
-        let all = stride(from: 0, to: rows.count, by: layout.width).map { Array(rows[$0..<$0 + layout.width]) }
-        var (coding, factors, chosen) = (self, factors.numbers, all.map { _ in [Int]() })
+        var (coding, factors, chosen) = (self, factors.numbers, [[Int]]())
         for (index, places) in layout.entryPlaces.enumerated() {
-            var scores: [Float] = []
-            for (number, row) in all.enumerated() {
-                appendScores(
-                    of: index, entries: row[places], earlier: chosen[number],
-                    conditions: conditions[number], sigmaData: sigmaData, to: &scores)
-            }
+            let scores = scores(
+                of: index, in: rows, places: places, earlier: chosen, conditions: conditions, sigmaData: sigmaData)
             let curves = firstCurves[index]..<firstCurves[index] + places.count
             let own = Self.factors(for: scores, shares: Array(shares.numbers[curves]))
             for (curve, factor) in zip(curves, own) { factors[curve] *= factor }
-            for number in all.indices { chosen[number].append(Self.winner(ofRow: number, scores, own)) }
+            chosen.append(Self.winners(scores, factors: own, count: conditions.count))
         }
         var drawn = factors.map { _ in [Double]() }
-        for (row, pieces) in zip(all, chosen) {
-            forEachNumber(of: row, pieces: pieces, sigmaData: sigmaData) { _, curve, z in drawn[curve].append(z) }
-        }
+        forEachNumber(of: rows, pieces: chosen, sigmaData: sigmaData) { _, _, curve, z in drawn[curve].append(z) }
         coding.factors = Packed(factors)
         coding.curves = curves.following(drawn.map { $0.count < Self.fewestForCurve ? [] : $0.sorted() })
         return coding
-    }
-
-    private static func winner(ofRow row: Int, _ scores: [Float], _ factors: [Float]) -> Int {
-        let first = row * factors.count
-        return factors.indices.reduce(0) {
-            scores[first + $1] * factors[$1] >= scores[first + $0] * factors[$0] ? $1 : $0
-        }
     }
 
     /// The factors with which the pieces win their `shares` of the rows of `scores`. Each moves by steps that halve when it turns.
@@ -53,8 +39,8 @@ extension TableCoding {
         let count = scores.count / shares.count
         var (logarithms, steps) = (shares.map { _ in Float(0) }, shares.map { _ in Float(0) })
         for _ in 0..<rounds {
-            var (lacking, factors) = (shares.map { $0 * Float(count) }, logarithms.map(exp))
-            for row in 0..<count { lacking[winner(ofRow: row, scores, factors)] -= 1 }
+            var lacking = shares.map { $0 * Float(count) }
+            for piece in winners(scores, factors: logarithms.map(exp), count: count) { lacking[piece] -= 1 }
             for (piece, rows) in lacking.enumerated() where abs(rows) >= 1 {
                 let step = steps[piece]
                 steps[piece] =

@@ -136,65 +136,83 @@ package struct TableCoding: Sendable, Equatable, Codable {
         return (whitening?.whitened(numbers) ?? numbers) + entries
     }
 
-    /// Appends a score for each piece of a quantity. It is far below 0 for those that do not go with the `earlier` quantities' pieces.
-    func appendScores(
-        of index: Int, entries: ArraySlice<Float>, earlier: [Int], conditions: [Double], sigmaData: Float,
-        to scores: inout [Float]
-    ) {
-        let (count, start) = (entries.count, scores.count)
-        for (curve, entry) in zip(firstCurves[index]..., entries) {
-            let score = (entry / (Self.height * sigmaData) + shares.numbers[curve]) * factors.numbers[curve]
-            scores.append(min(Self.largestScore, max(-Self.largestScore, score)))
-        }
-        layout.exclusions[index].withUnsafeBufferPointer { exclusions in
-            var own = scores.mutableSpan
-            for place in exclusions.indices {
-                let cause =
-                    switch exclusions[place].cause {
-                    case .condition(let other): Int(conditions[other])
-                    case .quantity(let other): earlier[other]
-                    }
-                exclusions[place].pairs.numbers.withUnsafeBufferPointer { pairs in
-                    guard cause >= 0, (cause + 1) * count <= pairs.count else { return }
-                    for piece in 0..<count where pairs[cause &* count &+ piece] != 0 {
-                        own[start + piece] -= Self.penalty
-                    }
-                }
+    /// The score of each piece of a quantity, `[rows, pieces]`. It is far below 0 for those that do not go with a row's `conditions`, or
+    /// with its pieces of `earlier` quantities, which are `[quantities][rows]`.
+    func scores(
+        of index: Int, in rows: [Float], places: Range<Int>, earlier: [[Int]], conditions: [[Double]], sigmaData: Float
+    ) -> [Float] {
+        let (count, width, height) = (places.count, rows.count / max(1, conditions.count), Self.height * sigmaData)
+        let curves = firstCurves[index]..<firstCurves[index] + count
+        let (shares, factors) = (Array(shares.numbers[curves]), Array(factors.numbers[curves]))
+        var scores = [Float](repeating: 0, count: conditions.count * count)
+        var all = scores.mutableSpan
+        for row in conditions.indices {
+            for piece in 0..<count {
+                let score = (rows[row &* width &+ places.lowerBound &+ piece] / height + shares[piece]) * factors[piece]
+                all[row &* count &+ piece] = min(Self.largestScore, max(-Self.largestScore, score))
             }
         }
+        for exclusion in layout.exclusions[index] {
+            let losses = exclusion.pairs.numbers.map { Self.penalty * Float($0) }
+            let causes =
+                switch exclusion.cause {
+                case .condition(let other): conditions.map { Int($0[other]) }
+                case .quantity(let other): earlier[other]
+                }
+            for (row, cause) in causes.enumerated() where cause >= 0 && (cause + 1) * count <= losses.count {
+                for piece in 0..<count { all[row &* count &+ piece] -= losses[cause &* count &+ piece] }
+            }
+        }
+        return scores
     }
 
-    /// Visits each quantity with the curve of its piece, and its z on that curve.
+    /// For each of `count` rows, the last piece whose score is the highest after the multiplication by its factor.
+    static func winners(_ scores: [Float], factors: [Float], count: Int) -> [Int] {
+        (0..<count).map { row in
+            var (winner, highest) = (0, -Float.infinity)
+            for piece in factors.indices {
+                let score = scores[row &* factors.count &+ piece] * factors[piece]
+                (winner, highest) = (score >= highest ? piece : winner, max(highest, score))
+            }
+            return winner
+        }
+    }
+
+    /// Visits each quantity of each row with the curve of its piece, and its z on that curve. `pieces` is `[quantities][rows]`.
     func forEachNumber(
-        of row: [Float], pieces: [Int], sigmaData: Float, _ visit: (_ index: Int, _ curve: Int, _ z: Double) -> Void
+        of rows: [Float], pieces: [[Int]], sigmaData: Float,
+        _ visit: (_ row: Int, _ place: Int, _ curve: Int, _ z: Double) -> Void
     ) {
-        let drawn = Array(row[..<layout.numberCount])
-        var numbers = (whitening?.restored(drawn) ?? drawn).makeIterator()
-        for (index, piece) in pieces.enumerated() {
-            let z = layout.quantities[index].hasNumber ? numbers.next() ?? 0 : 0
-            let direction = layout.quantities[index].direction(of: piece)
-            visit(index, firstCurves[index] + piece, Double(direction * z) / Double(sigmaData))
+        let (width, count) = (layout.width, layout.numberCount)
+        var (numbers, column) = ([Float](), 0)
+        for first in stride(from: 0, to: rows.count, by: max(1, width)) {
+            let drawn = Array(rows[first..<first + count])
+            numbers += whitening?.restored(drawn) ?? drawn
+        }
+        for (index, quantity) in layout.quantities.enumerated() {
+            let (directions, hasNumber) = (quantity.pieces.indices.map(quantity.direction), quantity.hasNumber)
+            for (row, piece) in pieces[index].enumerated() {
+                let z = hasNumber ? directions[piece] * numbers[row * count + column] : 0
+                visit(row, quantity.place, firstCurves[index] + piece, Double(z) / Double(sigmaData))
+            }
+            if hasNumber { column += 1 }
         }
     }
 
-    /// Each quantity in turn takes the piece with the highest score.
-    func decoded(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
-        var (pieces, place, scores) = ([Int](), layout.numberCount, [Float]())
-        pieces.reserveCapacity(firstCurves.count)
-        for index in firstCurves.indices {
-            let count = layout.quantities[index].entryCount
-            scores.removeAll(keepingCapacity: true)
-            appendScores(
-                of: index, entries: row[place..<place + count], earlier: pieces, conditions: conditions,
-                sigmaData: sigmaData, to: &scores)
-            pieces.append(scores.indices.reduce(0) { scores[$1] >= scores[$0] ? $1 : $0 })
-            place += count
+    /// A row of the table for each of the `conditions`. Each quantity in turn takes the piece with the highest score.
+    func decoded(_ rows: [Float], conditions: [[Double]], sigmaData: Float) -> [[Double]] {
+        var pieces: [[Int]] = []
+        for (index, places) in layout.entryPlaces.enumerated() {
+            let scores = scores(
+                of: index, in: rows, places: places, earlier: pieces, conditions: conditions, sigmaData: sigmaData)
+            pieces.append(Self.winners(scores, factors: places.map { _ in 1 }, count: conditions.count))
         }
-        var values = [Double](repeating: 0, count: layout.rules.quantityCount)
-        forEachNumber(of: row, pieces: pieces, sigmaData: sigmaData) { index, curve, z in
-            values[layout.quantities[index].place] = curves.value(at: z, in: curves.columns.numbers[curve])
+        let count = layout.rules.quantityCount
+        var values = [Double](repeating: 0, count: conditions.count * count)
+        forEachNumber(of: rows, pieces: pieces, sigmaData: sigmaData) { row, place, curve, z in
+            values[row * count + place] = curves.value(at: z, in: curves.columns.numbers[curve])
         }
-        return layout.rules.row(of: values)
+        return conditions.indices.map { layout.rules.row(of: Array(values[$0 * count..<($0 + 1) * count])) }
     }
 
     /// ``decoded(_:conditions:sigmaData:)`` as operations that other programs do, in float64.
