@@ -7,13 +7,13 @@ extension Regime {
     /// A student of rows comes near its teacher, so a better teacher pays. Most of the way there is made by imitation.
     static let tables = general.with([
         Rule(\.distil.studentSigmas, "little more noise than a row's numbers vary by") {
-            $0.calls == 1 ? $0.studentSigmas(from: 1.4 * $0[\.network.sigmaData]) : $0.usualStudentSigmas
+            $0.studentSigmas(from: 1.4 * $0[\.network.sigmaData])
         },
         // With less noise the classes of a row are certain. Matching then moves only its numbers, to make up for wrong classes.
         Rule(\.distil.minIndex, "if a row is mostly classes, enough noise to put them in doubt") {
             let areMostlyClasses =
                 2 * ($0.draft.network.classShares ?? []).joined().count > $0.draft.network.imageChannels
-            return $0.index(of: areMostlyClasses && $0.calls == 1 ? 0.7 * $0[\.network.sigmaData] : $0.lowestSigma)
+            return $0.index(of: areMostlyClasses ? 0.7 * $0[\.network.sigmaData] : $0.lowestSigma)
         },
         Rule(\.imitate.teacherSteps, 12, "the student needs accurate samples to imitate"),
     ]) {

@@ -31,7 +31,7 @@ extension Regime {
             $0.index(of: $0.highestSigma / 8) + 1
         },
         Rule(\.distil.studentSigmas, "enough noise to hide the strongest pattern of the data") {
-            $0.usualStudentSigmas
+            $0.studentSigmas(from: $0.hidingSigma)
         },
 
         Rule(\.evaluate.teacherGuidance, "the guidance that the student learns") { $0.draft.distil.teacherGuidance },
@@ -90,8 +90,6 @@ extension Choices {
         max(Self.highestPatterns * min(strongestPattern, highestStart), Self.highestDeviations * deviation)
     }
     var hidingSigma: Double { min(Self.hidingPatterns * max(strongestPattern, deviation), highestStart) }
-
-    package var usualStudentSigmas: [Double] { studentSigmas(from: hidingSigma) }
 
     package func studentSigmas(from first: Double) -> [Double] {
         studentSigmas(from: first, to: Self.lastCallFraction * min(deviation, first), inSteps: max(3, calls - 1))

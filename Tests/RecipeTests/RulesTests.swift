@@ -50,14 +50,14 @@ struct RulesTests {
 
     @Test(
         "A table's student starts near its rows' deviation, and classes are matched only where they are in doubt",
-        arguments: [4, 16])
-    func tables(classes: Int) {
+        arguments: [4, 16], [[0.7], [0.7, 0.37], [0.7, 0.37, 0.19, 0.1]])
+    func tables(classes: Int, sigmas: [Double]) {
         var run = draft(.mlp, .edm)
         (run.data.source, run.network.imageChannels) = (.file(path: "table.csv"), 20)
         run.network.classShares = [Array(repeating: 1 / Float(classes), count: classes)]
-        let choices = Choices(for: run, fingerprint())
+        let choices = Choices(for: run, fingerprint(), calls: sigmas.count)
         let lowest = NoiseSchedule.karras.sigma(choices[\.distil.minIndex])
-        #expect(choices[\.distil.studentSigmas] == [0.7] && (classes > 10 ? abs(lowest - 0.35) < 0.01 : lowest < 0.1))
+        #expect(choices[\.distil.studentSigmas] == sigmas && (classes > 10 ? abs(lowest - 0.35) < 0.01 : lowest < 0.1))
     }
 
     @Test("A student of several calls is not direct, and has half the rate", arguments: [(1, 4e-4), (2, 2e-4)])
