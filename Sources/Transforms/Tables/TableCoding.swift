@@ -153,14 +153,16 @@ package struct TableCoding: Sendable, Equatable, Codable {
             }
         }
         for exclusion in layout.exclusions[index] {
-            let losses = exclusion.pairs.numbers.map { Self.penalty * Float($0) }
+            let pairs = exclusion.pairs.numbers
             let causes =
                 switch exclusion.cause {
                 case .condition(let other): conditions.map { Int($0[other]) }
                 case .quantity(let other): earlier[other]
                 }
-            for (row, cause) in causes.enumerated() where cause >= 0 && (cause + 1) * count <= losses.count {
-                for piece in 0..<count { all[row &* count &+ piece] -= losses[cause &* count &+ piece] }
+            for (row, cause) in causes.enumerated() where cause >= 0 && (cause + 1) * count <= pairs.count {
+                for piece in 0..<count {
+                    all[row &* count &+ piece] -= Self.penalty * Float(pairs[cause &* count &+ piece])
+                }
             }
         }
         return scores
