@@ -87,6 +87,7 @@ let package = Package(
         cLibrary("HEIF"),
         cLibrary("TIFF"),
         cLibrary("Zlib"),
+        cLibrary("Zip"),
         cLibrary("Digits"),
         cLibrary("HDF5", pkgConfig: "hdf5"),
         cLibrary("LMDB"),
@@ -107,7 +108,7 @@ let package = Package(
         module(
             "Datasets",
             [
-                "DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDHDF5", "CDMDLMDB",
+                "DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB",
                 .product(name: "SwiftCSV", package: "SwiftCSV"),
             ]),
         module(
