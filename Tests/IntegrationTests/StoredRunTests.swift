@@ -109,7 +109,7 @@ extension ProgramTests {
 
         @Test("Stored runs are there")
         func exist() {
-            for commit in ["a97ec6e", "07f00f7", "0ee599d", "4662535", "0e29875"] {
+            for commit in ["a97ec6e", "07f00f7", "0ee599d", "4662535", "0e29875", "f0eca60"] {
                 #expect(Self.names.contains { $0.hasPrefix(commit) }, "\(commit)")
             }
             #expect(Self.stoppedNames.count >= 8)
