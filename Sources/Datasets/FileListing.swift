@@ -23,15 +23,14 @@ struct FileListing: Sendable {
     /// If a folder has tar files, the data are in them, as long as no file beside them describes pictures. Leaves out
     /// files that computers make for themselves.
     ///
-    /// Throws: `unreadable` if there is nothing at the path, and the errors of ``TarMember`` and ``ZipMember``.
+    /// Throws: `unreadable` if there is nothing at the path, and the errors of ``TarMember`` and ``ZipArchive``.
     init(path: String) throws(DatasetError) {
         switch FileExtension.of(path) {
         case _ where DataFile.isFolder(path):
             try addFiles(below: path)
             try openArchives()
         case "zip":
-            let file = try OpenFile(path: path)
-            files = try ZipMember.all(in: file).map {
+            files = try ZipArchive.members(at: path).map {
                 File(name: Self.withSlashes($0.name), content: StoredFile(path: path, $0))
             }
         case let ending where FileExtension.tiff.contains(ending):
@@ -125,11 +124,11 @@ struct FileListing: Sendable {
 package struct StoredFile: Sendable, Equatable {
     /// The path of the file, or of the tar or zip file.
     package let path: String
-    private let member: Member?
+    let member: Member?
     /// Which picture it is of a file with several.
     var page: PageOfFile?
 
-    private enum Member: Equatable {
+    enum Member: Equatable {
         case tar(TarMember)
         case zip(ZipMember)
     }
@@ -153,21 +152,22 @@ package struct StoredFile: Sendable, Equatable {
         }
     }
 
-    /// The content of the file. No file stays open.
+    /// The content of the file.
     package func bytes() throws(DatasetError) -> [UInt8] {
         switch member {
-        case nil: try FileContent(path: path).allBytes()
-        case .tar(let member): try OpenFile(path: path).bytes(member.content)
-        case .zip(let member): try member.bytes(in: OpenFile(path: path))
+        case nil: return try FileContent(path: path).allBytes()
+        case .tar(let member): return try OpenFile(path: path).bytes(member.content)
+        case .zip(let member):
+            var bytes: [UInt8] = []
+            try member.read { bytes += $0 }
+            return bytes
         }
     }
 
-    /// The place of the content in the file at ``path``, which is open.
-    func place(in file: OpenFile) throws(DatasetError) -> Range<Int> {
-        switch member {
-        case nil: 0..<file.byteCount
-        case .tar(let member): member.content
-        case .zip(let member): try member.place(in: file)
-        }
+    /// Where any part of the content can be read.
+    func place() throws(DatasetError) -> (file: OpenFile, range: Range<Int>) {
+        if case .zip(let member) = member { return try member.place() }
+        let file = try OpenFile(path: path)
+        return if case .tar(let member) = member { (file, member.content) } else { (file, 0..<file.byteCount) }
     }
 }

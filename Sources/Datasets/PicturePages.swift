@@ -12,8 +12,8 @@ extension StoredFile {
     /// Each picture in the file. A file that cannot be read counts as one.
     var pages: [StoredFile] {
         let ending = FileExtension.of(memberName ?? path)
-        guard FileExtension.tiff.contains(ending), let file = try? OpenFile(path: path),
-            let pages = try? tiff(in: file)?.pages(), pages.count > 1
+        guard FileExtension.tiff.contains(ending), let (file, range) = try? place(),
+            let pages = try? withExtendedLifetime(file, { try Self.tiff(in: $0, range)?.pages() }), pages.count > 1
         else { return [self] }
         return pages.enumerated().map { index, place in
             var picture = self
@@ -30,11 +30,17 @@ extension StoredFile {
         guard FileManager.default.fileExists(atPath: path) else {
             throw .badPicture(path: name, reason: "there is no such file")
         }
-        let file = try OpenFile(path: path)
         var tiff: TIFFFile?
         do {
-            tiff = try self.tiff(in: file)
+            // A member of a zip file is read whole for its checksum: a stack of pages, with the first of them.
+            if case .zip = member, page == nil { return try PictureFile.decode(bytes()) }
+            if case .zip(let member) = member, page?.number == 1 { try member.read() }
+            let (file, range) = try place()
+            defer { withExtendedLifetime(file) {} }
+            tiff = try Self.tiff(in: file, range)
             return try tiff?.picture(page?.place) ?? PictureFile.decode(bytes())
+        } catch DatasetError.corruptFile where page == nil {
+            throw .badPicture(path: name, reason: "its checksum does not match")
         } catch let error as PictureError {
             if let code = tiff?.systemError { throw .readFailed(path: path, reason: systemErrorText(code)) }
             throw .badPicture(path: name, reason: error.reason)
@@ -46,8 +52,7 @@ extension StoredFile {
     }
 
     /// Opens the file if it is a TIFF file. Only the picture that is asked for is read then, and not all of a large stack.
-    private func tiff(in file: OpenFile) throws -> TIFFFile? {
-        let range = try place(in: file)
+    private static func tiff(in file: OpenFile, _ range: Range<Int>) throws -> TIFFFile? {
         guard TIFFFile.matches(try file.bytes(range.prefix(4))) else { return nil }
         return try TIFFFile(descriptor: file.descriptor, range)
     }

@@ -3,6 +3,3 @@
 
 /* inflateInit2 is a macro that adds the version and the size of the structure; Swift does not see such macros. */
 static inline int shim_inflate_init_gzip(z_stream *stream) { return inflateInit2(stream, MAX_WBITS + 16); }
-
-/* The same for data without a header of gzip, as in zip files. */
-static inline int shim_inflate_init_raw(z_stream *stream) { return inflateInit2(stream, -MAX_WBITS); }

@@ -1,4 +1,4 @@
-import CDMDZlib
+import DMDFiles
 import Synchronization
 
 /// Bytes that are read on demand.
@@ -15,10 +15,10 @@ extension OpenFile: ByteSource {
 
 /// Several arrays of NumPy in a zip file, as `numpy.savez` and `numpy.savez_compressed` write them.
 struct NPZFile {
-    private let file: OpenFile
-    private let members: [ZipMember]
-    /// The names of the arrays. They are those that `numpy.load` shows.
+    private let path: String
+    /// The names of the arrays, as `numpy.load` shows them.
     private let names: [String]
+    private let members: [String: ZipMember]
 
     /// True if a file begins with a member that is an npy file.
     static func isNPZ(_ start: [UInt8]) -> Bool {
@@ -27,134 +27,66 @@ struct NPZFile {
         return start.dropFirst(30).prefix(nameLength).suffix(4).elementsEqual(".npy".utf8)
     }
 
-    /// Each array is opened by itself. So that thousands of columns share one descriptor, the last file is kept while it is unchanged.
-    private static let last = Mutex<(state: FileState?, npz: NPZFile)?>(nil)
+    /// Each array is opened by itself, and thousands of columns must share their descriptors.
+    private static let opened = FileCache<NPZFile>()
 
-    static func open(_ path: String) throws(DatasetError) -> Self {
-        let state = FileState(path)
-        if let kept = last.withLock({ $0 }), kept.npz.file.path == path, kept.state == state { return kept.npz }
-        let npz = try Self(path: path)
-        last.withLock { $0 = (state, npz) }
-        return npz
-    }
+    static func open(_ path: String) throws(DatasetError) -> Self { try opened.value(path, read: Self.init) }
 
     private init(path: String) throws(DatasetError) {
-        file = try OpenFile(path: path)
-        members = try ZipMember.all(in: file, allowsCompressed: true).filter { $0.name.hasSuffix(".npy") }
-        names = members.map { String($0.name.dropLast(4)) }
+        let all = try ZipArchive.members(at: path).filter { $0.name.hasSuffix(".npy") }
+        (self.path, names) = (path, all.map { String($0.name.dropLast(4)) })
+        members = Dictionary(zip(names, all)) { first, _ in first }
     }
 
     /// The arrays, and the columns of those that are tables, as `table/column`.
     var contents: ArrayContents {
-        zip(members, names).reduce(into: ArrayContents()) { contents, member in
-            let columns = (try? open(member.0, name: member.1))?.columns ?? []
-            contents.add(member.1, columns: columns)
-        }
+        names.reduce(into: ArrayContents()) { $0.add($1, columns: (try? open($1))?.columns ?? []) }
     }
 
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
-        guard let place = names.firstIndex(of: name) ?? names.firstIndex(where: { name.hasPrefix($0 + "/") }) else {
-            throw .noArray(path: file.path, wanted: name, found: names.joined(separator: ", "))
-        }
-        return try open(members[place], name: names[place]).array(String(name.dropFirst(names[place].count + 1)))
+        let stem = members[name] == nil ? names.first { name.hasPrefix($0 + "/") } ?? name : name
+        return try open(stem).array(String(name.dropFirst(stem.count + 1)))
     }
 
-    private func open(_ member: ZipMember, name: String) throws(DatasetError) -> NPYFile {
-        let content = StoredMember(file: file, place: try member.place(in: file))
-        let arrayName = "\(file.path), \(name)"
-        guard member.isCompressed else { return try NPYFile(content, name: arrayName) }
-        return try NPYFile(
-            InflatedMember(content, byteCount: member.contentByteCount, name: arrayName), name: arrayName)
+    private func open(_ name: String) throws(DatasetError) -> NPYFile {
+        guard let member = members[name] else {
+            throw .noArray(path: path, wanted: name, found: names.listed(most: 40))
+        }
+        return try NPYFile(MemberContent(member), name: "\(path), \(name)")
     }
 }
 
-/// A part of a file.
-private struct StoredMember: ByteSource {
-    let file: OpenFile
-    let place: Range<Int>
+/// The content of a member. Whoever reads its end has it compared with its checksum. Read a compressed one sequentially: each
+/// step back decompresses it from the beginning.
+private final class MemberContent: ByteSource {
+    private let member: ZipMember
+    /// Nil if it is compressed.
+    private let stored: (file: OpenFile, range: Range<Int>)?
+    private let state = Mutex<(reader: ZipReader?, isChecked: Bool)>((nil, false))
 
-    var byteCount: Int { place.count }
-    var isRandomAccess: Bool { true }
+    var byteCount: Int { member.byteCount }
+    var isRandomAccess: Bool { stored != nil }
 
-    func bytes(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
-        try file.bytes(place.lowerBound + range.lowerBound..<place.lowerBound + range.upperBound)
-    }
-}
-
-/// The content of a compressed part of a file, as a stream. Read it sequentially: each step back decompresses it from
-/// the beginning.
-private final class InflatedMember: ByteSource {
-    let byteCount: Int
-    let isRandomAccess = false
-    private let compressed: StoredMember
-    private let name: String
-    private let decoder: Mutex<Decoder>
-
-    private static let pieceSize = 1 << 18
-
-    /// zlib's state contains its own address, so it must stay where it is.
-    private struct Decoder: ~Copyable, @unchecked Sendable {
-        let stream: UnsafeMutablePointer<z_stream>
-        /// Compressed bytes that were read, and those of them that zlib has not taken yet.
-        var readCount = 0
-        var pending: [UInt8] = []
-        /// Decompressed bytes so far.
-        var position = 0
-
-        init() {
-            stream = .allocate(capacity: 1)
-            stream.initialize(to: z_stream())
-            let code = shim_inflate_init_raw(stream)
-            precondition(code == Z_OK, "npz: zlib cannot start, code \(code)")
-        }
-
-        deinit {
-            inflateEnd(stream)
-            stream.deallocate()
-        }
-    }
-
-    init(_ compressed: StoredMember, byteCount: Int, name: String) {
-        (self.compressed, self.byteCount, self.name) = (compressed, byteCount, name)
-        decoder = Mutex(Decoder())
+    init(_ member: ZipMember) throws(DatasetError) {
+        (self.member, stored) = (member, member.isCompressed ? nil : try member.place())
     }
 
     func bytes(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
-        try decoder.withLock { decoder throws(DatasetError) in
-            if range.lowerBound < decoder.position { decoder = Decoder() }
-            while decoder.position < range.lowerBound {
-                _ = try next(min(Self.pieceSize, range.lowerBound - decoder.position), &decoder)
+        if let (file, place) = stored {
+            if range.upperBound == byteCount, !state.withLock({ $0.isChecked }) {
+                try member.read()
+                state.withLock { $0.isChecked = true }
             }
-            return try next(range.count, &decoder)
+            return try file.bytes(place.lowerBound + range.lowerBound..<place.lowerBound + range.upperBound)
         }
-    }
-
-    /// Decompresses the next bytes.
-    private func next(_ count: Int, _ decoder: inout Decoder) throws(DatasetError) -> [UInt8] {
-        var result = [UInt8](repeating: 0, count: count)
-        var done = 0
-        while done < count {
-            if decoder.pending.isEmpty {
-                let end = min(compressed.byteCount, decoder.readCount + Self.pieceSize)
-                decoder.pending = try compressed.bytes(decoder.readCount..<end)
-                decoder.readCount = end
-            }
-            let (offered, wanted) = (decoder.pending.count, min(count - done, Int(UInt32.max)))
-            let stream = decoder.stream
-            let code = decoder.pending.withUnsafeMutableBufferPointer { input in
-                result.withUnsafeMutableBufferPointer { output in
-                    (stream.pointee.next_in, stream.pointee.avail_in) = (input.baseAddress, UInt32(offered))
-                    stream.pointee.next_out = output.baseAddress.map { $0 + done }
-                    stream.pointee.avail_out = UInt32(wanted)
-                    return inflate(stream, Z_NO_FLUSH)
-                }
-            }
-            decoder.pending.removeFirst(offered - Int(stream.pointee.avail_in))
-            let made = wanted - Int(stream.pointee.avail_out)
-            done += made
-            decoder.position += made
-            guard code == Z_OK && (made > 0 || offered > 0) || done == count else { throw .corruptFile(source: name) }
+        return try state.withLock { (state) throws(DatasetError) in
+            let reader =
+                if let last = state.reader, last.position <= range.lowerBound { last } else { try ZipReader(member) }
+            var bytes: [UInt8] = []
+            try reader.read(range.lowerBound - reader.position)
+            try reader.read(range.count) { bytes += $0 }
+            state.reader = reader
+            return bytes
         }
-        return result
     }
 }
