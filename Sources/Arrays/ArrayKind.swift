@@ -46,7 +46,7 @@ package struct PlainArrayKind: ArrayKind {
     package static func matches(_ configuration: RunConfiguration) -> Bool {
         guard case .file(let path) = configuration.data.source else { return configuration.data.source.simulatesArrays }
         // The name of a file that is gone does not always tell.
-        return ArrayFile.isAt(path)
+        return ArrayFile.isAt(path) || ArrayFile.mayBeTable(path) && !configuration.data.table.statedKeys.isEmpty
             || !FileManager.default.fileExists(atPath: path)
                 && FileManager.default.fileExists(atPath: Self(configuration).transformFile)
     }

@@ -1,5 +1,6 @@
 #pragma once
 #include <hdf5.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -124,29 +125,28 @@ static inline int shim_h5_read_numbers(hid_t object, const char *name, double *n
     return count;
 }
 
-/* Reads the beginning of an attribute that is a text. Returns 0 if it is none. */
+/* Reads the beginning of an attribute that holds texts, each in a line. Returns their number, or 0 if it holds none. */
 static inline int shim_h5_read_text(hid_t object, const char *name, char *text, size_t capacity) {
     if (H5Aexists(object, name) <= 0) return 0;
     hid_t attribute = H5Aopen(object, name, H5P_DEFAULT);
     hid_t space = H5Aget_space(attribute), type = H5Aget_type(attribute);
-    int is_read = H5Tget_class(type) == H5T_STRING && H5Sget_simple_extent_npoints(space) == 1;
+    int count = H5Tget_class(type) == H5T_STRING ? (int)H5Sget_simple_extent_npoints(space) : 0;
+    int are_pointers = H5Tis_variable_str(type) > 0;
+    size_t size = H5Tget_size(type), used = 0;
+    char *content = count > 0 ? (char *)calloc((size_t)count, size) : NULL;
+    if (!content || H5Aread(attribute, type, content) < 0) count = 0;
     memset(text, 0, capacity);
-    if (is_read && H5Tis_variable_str(type) > 0) {
-        char *content = NULL;
-        is_read = H5Aread(attribute, type, &content) >= 0;
-        if (is_read && content) strncpy(text, content, capacity - 1);
-        if (is_read) H5Dvlen_reclaim(type, space, H5P_DEFAULT, &content);
-    } else if (is_read) {
-        size_t size = H5Tget_size(type);
-        char *content = (char *)calloc(size + 1, 1);
-        is_read = H5Aread(attribute, type, content) >= 0;
-        strncpy(text, content, capacity - 1);
-        free(content);
+    for (int index = 0; index < count && used < capacity; index++) {
+        const char *item = are_pointers ? ((char **)content)[index] : content + (size_t)index * size;
+        int length = are_pointers ? (int)capacity : (int)size;
+        used += (size_t)snprintf(text + used, capacity - used, "%s%.*s", index ? "\n" : "", length, item ? item : "");
     }
+    if (count > 0 && are_pointers) H5Dvlen_reclaim(type, space, H5P_DEFAULT, content);
+    free(content);
     H5Tclose(type);
     H5Sclose(space);
     H5Aclose(attribute);
-    return is_read;
+    return count;
 }
 
 /* Opens the array that describes a dimension of another one. Returns a negative number if there is none. */

@@ -121,12 +121,24 @@ package struct ArrayData: Sendable {
                 second: ArrayFile.name(of: own.array, in: own.files[file]), secondCount: own.counts[file])
         }
         let form = try TableForm(of: files[0], choice)
-        func named(_ own: ArraySeries, name: String) -> Named {
-            (form?.column(name) ?? ArrayFile.fieldName(name), own.joined(chosen, counts: series.counts))
+        let known = Set(choice.contents.arrays)
+        for file in files.dropFirst() where form != nil && values.isEmpty && !hints.joinsByPlace {
+            let more = try ArrayFile.contents(of: file, hints: hints).arrays.filter { !known.contains($0) }
+            guard let name = more.first(where: { !$0.hasPrefix("Unnamed: ") }) else { continue }
+            throw .unusable(
+                source: file,
+                problem:
+                    "it has a column `\(name.onOneLine)`, but \(files[0]) has none; name those to learn in data.values")
+        }
+        var named: [Named] = []
+        for (own, name) in zip([series] + further + others, choice.values + choice.conditions) {
+            let array = try own.joined(chosen, counts: series.counts)
+            if let note = (array as? JoinedArray)?.series.noteOnShift { notes.append(note) }
+            named.append((form?.column(name) ?? ArrayFile.fieldName(name), array))
         }
         self.init(
-            values: zip([series] + further, choice.values).map(named).map { ($0, MaskedArray($1) ?? $1) },
-            conditions: zip(others, choice.conditions).map(named))
+            values: named.dropLast(others.count).map { ($0, MaskedArray($1) ?? $1) },
+            conditions: named.suffix(others.count))
         if let other = (self.values + self.conditions).first(where: { $0.count != count }) {
             throw .countsDiffer(
                 first: self.values[0].name, firstCount: count, second: other.name, secondCount: other.count)
@@ -138,8 +150,7 @@ package struct ArrayData: Sendable {
             fileCount: files.count, firstFile: files[0],
             arrays: chosen == .last ? [] : choice.values + choice.conditions,
             sizes: series.areEqual && !series.first.isSingleNumber && form == nil ? series.first.sizes : [],
-            isReversed: files.count == 1, otherLayout: other,
-            notes: ([series] + further + others).compactMap(\.noteOnUnits) + notes)
+            isReversed: files.count == 1, otherLayout: other, notes: notes)
     }
 
     /// One list has the conditions of all files. Whoever made it from a sorted list of their names has another order.

@@ -24,8 +24,11 @@ package enum ArrayFile {
         if isPattern(path) { return isNamed(path) || matches(of: path).min().map(isAt) == true }
         // The digits are a table too.
         if path.hasSuffix(".gz"), DigitsRecords.areAt(path) { return false }
-        return isNamed(path) || format(path) != nil
+        return isNamed(path) || format(path) != nil || mayBeTable(path) && areTables.value(path, read: isTable)
     }
+
+    /// True for the names of files that hold a table or other text.
+    package static func mayBeTable(_ path: String) -> Bool { ["txt", "dat"].contains(FileExtension.ofText(path)) }
 
     /// True for paths with the extension of a file of arrays, such as `.h5`, `.npy` and `.csv`.
     package static func isNamed(_ path: String) -> Bool {
@@ -37,33 +40,36 @@ package enum ArrayFile {
     /// The format of a file that should hold arrays. If its signature does not tell, its name does, and the reader says
     /// what is wrong.
     static func expectedFormat(_ path: String) -> Format {
-        format(path)
-            ?? (isNPY(path) ? .npy : FileExtension.of(path) == "npz" ? .npz : isNamedAsText(path) ? .text : .hdf5)
+        if let format = format(path) { return format }
+        if isNamedAsText(path) || mayBeTable(path) { return .text }
+        return isNPY(path) ? .npy : FileExtension.of(path) == "npz" ? .npz : .hdf5
     }
 
     /// True for the path of a single NumPy array.
     package static func isNPY(_ path: String) -> Bool { path.lowercased().hasSuffix(".npy") }
 
-    /// Nil if there is no such file, or if it has another format.
-    private static func format(_ path: String) -> Format? {
+    /// Nil if there is no such file, or if it has no known signature. `all` is a pattern of files like it.
+    static func format(_ path: String, all: String? = nil) -> Format? {
         guard let file = try? OpenFile(path: path), let start = try? file.bytes(0..<min(512, file.byteCount)) else {
             return nil
         }
         if start.starts(with: NPYFile.signature) { return .npy }
         if NPZFile.isNPZ(start) { return .npz }
         if NetCDF3File.isNetCDF3(start) { return .netCDF3 }
-        if let problem = foreignFormat(path, start: start) { return .foreign(problem) }
-        if isHDF5(file) { return .hdf5 }
-        return isNamedAsText(path) || ["txt", "dat"].contains(FileExtension.ofText(path)) && isTable(file) ? .text : nil
+        if let problem = foreignFormat(path, all: all, start: start) { return .foreign(problem) }
+        return isHDF5(file) ? .hdf5 : nil
     }
 
-    /// What a file is that is not read, and how to convert it.
-    private static func foreignFormat(_ path: String, start: [UInt8]) -> String? {
+    /// What a file is that is not read, and how to convert it, or `all` files of a pattern.
+    private static func foreignFormat(_ path: String, all: String?, start: [UInt8]) -> String? {
         func begins(_ text: String) -> Bool { start.starts(with: text.utf8) }
-        func table(_ name: String, _ frame: String) -> String {
-            "it is \(name); save it as CSV in Python: import pandas\(frame.contains("uproot") ? ", uproot" : ""); \(frame).to_csv('events.csv', index=False)"
+        let quoted = "'" + (all ?? path).replacing("\\", with: "\\\\").replacing("'", with: "\\'").onOneLine + "'"
+        let (one, files) = (all == nil ? quoted : "name", "sorted(glob.glob(\(quoted)))")
+        func table(_ name: String, _ frame: String, readsAll: Bool = false) -> String {
+            let whole = all == nil || readsAll ? frame : "pandas.concat(\(frame) for name in \(files))"
+            return "it is \(name); save it as CSV in Python: import \(all == nil ? "" : "glob, ")pandas"
+                + "\(frame.contains("uproot") ? ", uproot" : ""); \(whole).to_csv('events.csv', index=False)"
         }
-        let quoted = "'" + path.replacing("\\", with: "\\\\").replacing("'", with: "\\'").onOneLine + "'"
         if LFSPointer.begins(start) && isNamed(path) {
             return "it is only a Git LFS pointer; run `git lfs pull` in its folder"
         }
@@ -75,10 +81,13 @@ package enum ArrayFile {
         if isNamedAsText(path), !start.contains(0) { return nil }
         if begins("CDF") { return "it is a NetCDF file of an unknown version; convert it with `nccopy -k nc4`" }
         if begins("root") {
-            return table("a ROOT file", "pandas.DataFrame(uproot.open(\(quoted))['TREE'].arrays(library='np'))")
+            return table("a ROOT file", "pandas.DataFrame(uproot.open(\(one))['TREE'].arrays(library='np'))")
         }
-        if begins("PAR1") { return table("a Parquet file", "pandas.read_parquet(\(quoted))") }
-        if begins("ARROW1") || begins("FEA1") { return table("a Feather file", "pandas.read_feather(\(quoted))") }
+        // Read at once, the parts get the columns that the names of their folders hold.
+        if begins("PAR1") {
+            return table("a Parquet file", "pandas.read_parquet(\(all == nil ? quoted : files))", readsAll: true)
+        }
+        if begins("ARROW1") || begins("FEA1") { return table("a Feather file", "pandas.read_feather(\(one))") }
         if start.starts(with: [0x0E, 0x03, 0x13, 0x01]) { return "it is an HDF4 file; convert it with `h4toh5`" }
         if begins("MATLAB 5.0") { return "it is an old MATLAB file; save it with `save(name, '-v7.3')`" }
         return nil
@@ -95,16 +104,11 @@ package enum ArrayFile {
         return false
     }
 
-    /// True for a text that is mostly numbers. One whole number in each line is a list of prompts: classes of DiT.
-    private static func isTable(_ file: OpenFile) -> Bool {
-        // These guesses choose the separator that gives the most numbers.
-        var hints = TableHints()
-        hints.keepsEarlierGuesses = true
-        guard let bytes = try? file.start(1 << 16),
-            let text = try? TextTable.text(of: FileContent(bytes, name: file.path)),
-            let layout = try? TextLayout(text, hints)
-        else { return false }
-        return layout.numberShare > 0.5 && (layout.columnCount > 1 || bytes.contains(DecimalMark.point.rawValue))
+    private static let areTables = FileCache<Bool>()
+
+    private static func isTable(_ path: String) -> Bool {
+        guard let bytes = try? OpenFile(path: path).start(1 << 21) else { return false }
+        return (try? TextLayout.isTable(TextTable.text(of: FileContent(bytes, name: path)))) == true
     }
 
     /// Opens an array of a file, or joins those of all ``files(at:order:)``. `name` is its name inside the file, such as
@@ -115,7 +119,7 @@ package enum ArrayFile {
         -> any NumberArray
     {
         let series = try ArraySeries(files: files(at: path), array: name, hints: hints)
-        return series.files.count == 1 ? series.first : series.joined(.first, counts: series.counts)
+        return series.files.count == 1 ? series.first : try series.joined(.first, counts: series.counts)
     }
 
     /// What an array is called in messages.
@@ -137,7 +141,7 @@ package enum ArrayFile {
         return array
     }
 
-    private static func storedArray(_ name: String, in path: String, _ hints: TableHints) throws(DatasetError)
+    static func storedArray(_ name: String, in path: String, _ hints: TableHints) throws(DatasetError)
         -> any NumberArray
     {
         switch expectedFormat(path) {

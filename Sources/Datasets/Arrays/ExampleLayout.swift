@@ -32,8 +32,10 @@ struct ArraySeries {
     let kind: NumberKind
     /// The words of all files, if it is a column of words.
     let words: [String]?
-    /// Says that two files name different units; nil if none do.
-    let noteOnUnits: String?
+    /// For the files whose axes are in another order than those of the first.
+    private var orders: [Int: AxisOrder] = [:]
+    /// Says that a file has its grid at another place than the first; nil if none has.
+    private(set) var noteOnShift: String?
 
     /// Opens each file once, and leaves only the first one open. `countsLast` is true if the last dimension counts the examples.
     ///
@@ -42,7 +44,7 @@ struct ArraySeries {
         (self.files, self.array, self.countsLast, self.hints) = (files, array, countsLast, hints)
         first = try Self.open(files[0], array, countsLast, hints)
         var (counts, numbers) = ([first.count], try Self.singleNumber(first).map { [$0] })
-        var (noteOnUnits, kind, words) = (nil as String?, first.kind, first.words.map(Set.init))
+        var (kind, words) = (first.kind, first.words.map(Set.init))
         for file in files.dropFirst() {
             let next = try Self.open(file, array, countsLast, hints)
             guard next.sizes.dropFirst() == first.sizes.dropFirst(), next.isSingleNumber == first.isSingleNumber else {
@@ -64,22 +66,26 @@ struct ArraySeries {
             if words?.count ?? 0 > WordCoder.mostWords {
                 throw .badArray(name: next.name, problem: ArrayProblem.manyWords.text)
             }
-            if next.kind != kind { kind = .float64 }
-            if noteOnUnits == nil, let unit = first.unit, let other = next.unit, other != unit {
-                noteOnUnits = "the unit is \(unit) in \(first.name), but \(other) in \(next.name); convert one of them"
+            if !hints.joinsByPlace, let unit = first.unit, let other = next.unit, other != unit {
+                throw .badArray(
+                    name: next.name,
+                    problem:
+                        "its unit is \(other.onOneLine), but that of \(first.name) is \(unit.onOneLine); convert one of "
+                        + "them, or give both units one name")
             }
+            if next.kind != kind { kind = .float64 }
             counts.append(next.count)
             if let number = try Self.singleNumber(next) { numbers?.append(number) }
         }
-        (self.counts, singleNumbers, self.noteOnUnits) = (counts, numbers, noteOnUnits)
-        (self.kind, self.words) = (kind, words?.sorted())
+        (self.counts, singleNumbers, self.kind, self.words) = (counts, numbers, kind, words?.sorted())
         areEqual = counts.allSatisfy { $0 == counts[0] }
     }
 
     private static func open(
-        _ file: String, _ array: String, _ countsLast: Bool, _ hints: TableHints
+        _ file: String, _ array: String, _ countsLast: Bool, _ hints: TableHints, order: AxisOrder? = nil
     ) throws(DatasetError) -> any NumberArray {
-        let array = try ArrayFile.openFile(file, array: array, hints: hints)
+        let stored = try ArrayFile.openFile(file, array: array, hints: hints)
+        let array: any NumberArray = order.map { ReorderedArray(array: stored, order: $0) } ?? stored
         // A list can have a second dimension of 1.
         return countsLast && array.sizes[array.sizes.count - 1] > 1 && array.sizes.count > 1
             ? TurnedArray(array) : array
@@ -87,7 +93,7 @@ struct ArraySeries {
 
     /// Opens the array of one of the files.
     func open(_ file: Int) throws(DatasetError) -> any NumberArray {
-        try Self.open(files[file], array, countsLast, hints)
+        try Self.open(files[file], array, countsLast, hints, order: orders[file])
     }
 
     private static func singleNumber(_ array: any NumberArray) throws(DatasetError) -> Double? {
@@ -95,7 +101,9 @@ struct ArraySeries {
     }
 
     /// The array with all examples. `counts` are those of the files' examples: a single number belongs to all in its file.
-    func joined(_ layout: ExampleLayout, counts others: [Int]) -> any NumberArray {
+    ///
+    /// Throws: if the files say that the places of their arrays mean different things.
+    func joined(_ layout: ExampleLayout, counts others: [Int]) throws(DatasetError) -> any NumberArray {
         // A list in a file of its own can have a number for each of the other files.
         let isOneEach = layout == .files && files.count == others.count
         if let singleNumbers {
@@ -103,7 +111,15 @@ struct ArraySeries {
                 numbers: singleNumbers, kind: kind, counts: isOneEach || others.count != files.count ? counts : others,
                 names: files.map { ArrayFile.name(of: array, in: $0) })
         }
-        return files.count == 1 && !isOneEach ? first : JoinedArray(self, areExamples: isOneEach)
+        if files.count == 1 && !isOneEach { return first }
+        var series = self
+        if !hints.joinsByPlace, let own = try ArrayLabels(of: array, in: files[0], hints) {
+            let counting = isOneEach ? nil : first is TurnedArray ? first.sizes.count - 1 : 0
+            for file in files.indices.dropFirst() {
+                series.orders[file] = try own.order(in: files[file], counting: counting, note: &series.noteOnShift)
+            }
+        }
+        return JoinedArray(series, areExamples: isOneEach)
     }
 }
 
@@ -144,7 +160,7 @@ extension ArraySeries {
 /// The same array of several files, as a single one. Only one of them is open at a time.
 final class JoinedArray: NumberArray {
     let sizes: [Int]
-    private let series: ArraySeries
+    let series: ArraySeries
     /// True if each file is one example.
     private let areExamples: Bool
     /// The number of the first example of each file, and that of all examples.

@@ -29,23 +29,28 @@ extension ArrayFile {
     ///
     /// Throws: if there is none.
     package static func files(at path: String, order: FileOrder = .numbers) throws(DatasetError) -> [String] {
-        if isPattern(path) {
-            let found = matches(of: path).flatMap { DataFile.isFolder($0) ? files(in: $0) : [$0] }
-            guard !found.isEmpty else { throw .unreadable(path: path, reason: "no file has such a name") }
-            return order.sorted(found)
+        guard isPattern(path) || DataFile.isFolder(path) else { return [path] }
+        func files(_ pattern: String) -> [String] {
+            matches(of: pattern).flatMap { DataFile.isFolder($0) ? Self.files(in: $0) : [$0] }
         }
-        guard DataFile.isFolder(path) else { return [path] }
-        let found = files(in: path)
-        guard found.isEmpty else { return order.sorted(found) }
-        let pattern = (path as NSString).appendingPathComponent("*")
-        guard let inner = matches(of: pattern).lazy.flatMap(files(in:)).first else {
-            throw .unreadable(path: path, reason: "the folder has no files of arrays")
+        var (found, folders) = (isPattern(path) ? files(path) : Self.files(in: path), [path])
+        while found.isEmpty, !isPattern(path), folders.count <= 5 {
+            folders.append("*")
+            found = matches(of: NSString.path(withComponents: folders)).flatMap(Self.files(in:))
         }
-        throw .unusable(
-            source: path,
-            problem:
-                "its arrays are in folders; name them with a pattern, such as '\(pattern)/*.\(FileExtension.of(inner))'"
-        )
+        guard let first = found.min() else {
+            throw .unreadable(
+                path: path, reason: isPattern(path) ? "no file has such a name" : "the folder has no files of arrays")
+        }
+        let pattern =
+            isPattern(path) && matches(of: path).contains(first)
+            ? path : NSString.path(withComponents: folders + ["*.\(FileExtension.of(first))"])
+        if case .foreign(let problem) = format(first, all: pattern) { throw .badArray(name: first, problem: problem) }
+        guard folders.count == 1 else {
+            throw .unusable(
+                source: path, problem: "its arrays are in folders; name them with a pattern, such as '\(pattern)'")
+        }
+        return order.sorted(found)
     }
 
     static func matches(of pattern: String) -> [String] {
@@ -79,7 +84,9 @@ extension ArrayFile {
                 && !isNamed(name) && DataFile.isFolder(path + "/" + name)
             if isFolder {
                 folderCount += 1
-                if folderCount <= 20, !areIn(path + "/" + name, depth: depth - 1) { return false }
+                // The parts of a table lie in folders such as `year=2026/month=3`.
+                let rest = name.contains("=") ? depth : depth - 1
+                if folderCount <= 20, !areIn(path + "/" + name, depth: rest) { return false }
             }
             areFound = areFound || isFolder || isNamed(name)
         }

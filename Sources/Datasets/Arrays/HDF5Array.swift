@@ -67,6 +67,14 @@ package final class HDF5Array: NumberArray {
         return names.count == dimensions.count ? names : []
     }
 
+    /// The lists of texts in its type, its attributes and those of the file, by their names.
+    var lists: [String: [String]] {
+        Self.withLibrary {
+            HDF5Attributes(object: array).lists.merging(HDF5Attributes(object: file).lists) { own, _ in own }
+        }
+        .merging(type.classes.isEmpty ? [:] : ["enumeration": type.classes]) { own, _ in own }
+    }
+
     /// True if it holds texts. ``texts(_:)`` reads them.
     var holdsTexts: Bool { if case .text = type.element { true } else { false } }
 
@@ -326,7 +334,7 @@ extension HDF5Array {
             defer { H5Oclose(opened) }
             // An attribute has at most 64 KiB.
             var text = [CChar](repeating: 0, count: 1 << 16)
-            guard shim_h5_read_text(opened, name, &text, text.count) != 0 else { return nil }
+            guard shim_h5_read_text(opened, name, &text, text.count) == 1 else { return nil }
             return text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
         }
     }

@@ -13,8 +13,22 @@ struct HDF5Attributes {
             return shim_h5_read_numbers(object, name, &numbers, count) == count ? .numbers(numbers) : nil
         }
         var text = [CChar](repeating: 0, count: 256)
-        guard shim_h5_read_text(object, name, &text, text.count) != 0 else { return nil }
+        guard shim_h5_read_text(object, name, &text, text.count) == 1 else { return nil }
         return .text(String(field: text))
+    }
+
+    /// The attributes that list several texts, by their names. CF lists classes in one text.
+    var lists: [String: [String]] {
+        var (lists, index) = ([String: [String]](), hsize_t(0))
+        var (name, text) = ([CChar](repeating: 0, count: 256), [CChar](repeating: 0, count: 1 << 16))
+        while H5Aget_name_by_idx(object, ".", H5_INDEX_NAME, H5_ITER_INC, index, &name, 256, shim_h5_default()) >= 0 {
+            let (own, count) = (String(field: name), shim_h5_read_text(object, name, &text, text.count))
+            if count > 1 || own == "flag_meanings" {
+                lists[own] = String(field: text).split(separator: count > 1 ? "\n" : " ").map(String.init)
+            }
+            index += 1
+        }
+        return lists
     }
 
     private func has(_ name: String) -> Bool { H5Aexists(object, name) > 0 }

@@ -10,6 +10,8 @@ struct HDF5NumberType: Sendable {
     let sizes: [Int]
     let numbers: StoredNumberType
     let element: Element
+    /// The names of an enumeration, by their numbers.
+    private(set) var classes: [String] = []
 
     /// What the library returns for each number.
     enum Element: Sendable, Equatable {
@@ -34,6 +36,11 @@ struct HDF5NumberType: Sendable {
                 numbers: StoredNumberType(
                     kind: kind == H5T_FLOAT ? .float : Self.isSigned(type) ? .signed : .unsigned, byteCount: byteCount),
                 element: .double)
+            classes = (kind == H5T_ENUM && byteCount <= 8 ? Self.columns(type) : []).enumerated().map { index, name in
+                var number = 0
+                H5Tget_member_value(type, UInt32(index), &number)
+                return (number, name)
+            }.sorted(by: <).map(\.1)
         // PyTables stores true and false as bits.
         case H5T_BITFIELD where shim_h5_bits(byteCount) >= 0:
             guard column.isEmpty else { throw .noColumn }
@@ -62,6 +69,7 @@ struct HDF5NumberType: Sendable {
             let memory = H5Tcreate(H5T_COMPOUND, H5Tget_size(inner.memory))
             H5Tinsert(memory, name, 0, inner.memory)
             self.init(memory: memory, sizes: inner.sizes, numbers: inner.numbers, element: inner.element)
+            classes = inner.classes
         case H5T_STRING:
             guard column.isEmpty else { throw .noColumn }
             self.init(

@@ -13,6 +13,7 @@ final class TurnedArray: NumberArray {
 
     var name: String { array.name }
     var kind: NumberKind { array.kind }
+    var unit: String? { array.unit }
 
     init(_ array: any NumberArray) {
         self.array = array

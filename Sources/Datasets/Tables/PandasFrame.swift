@@ -55,13 +55,22 @@ struct PandasFrame {
         return try array.examples(0..<array.count).map { Int(exactly: $0).map(String.init) ?? "\($0)" }
     }
 
+    /// The names of the columns in the block that an array of the file is; empty if it is none.
+    func columns(ofBlock array: String) -> [String] {
+        places.filter { array == self.array(ofBlock: $1.block) }.sorted { $0.value.column < $1.value.column }.map(\.key)
+    }
+
+    private func array(ofBlock block: String) -> String {
+        isTable ? "\(group)/table/\(block)" : "\(group)/\(block)_values"
+    }
+
     /// Nil if there is no such column.
     func array(_ name: String) throws(DatasetError) -> (any NumberArray)? {
         guard let (block, column) = places[name] else { return nil }
         let own = "\(path), \(group)/\(name.onOneLine)"
         let array: HDF5Array
         do throws(DatasetError) {
-            array = try HDF5Array(path: path, array: isTable ? "\(group)/table/\(block)" : "\(group)/\(block)_values")
+            array = try HDF5Array(path: path, array: self.array(ofBlock: block))
         } catch {
             guard case .badArray(_, ArrayProblem.lists.text) = error else { throw error }
             throw .badArray(name: own, problem: "pandas has pickled it; save the frame with to_hdf(…, format='table')")

@@ -32,7 +32,7 @@ package struct TableForm: Sendable, Equatable, Codable {
         case .npz: (container, ending) = (.npz(isStructured: table != nil), "npz")
         case .hdf5, .netCDF3, .foreign: (container, ending) = (.hdf5(isStructured: table != nil), "h5")
         }
-        columns = contents.arrays.filter(own.contains).map(column)
+        columns = contents.arrays.filter(Set(own).contains).map(column)
     }
 
     /// The name of an array within the table.

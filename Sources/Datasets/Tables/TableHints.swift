@@ -44,6 +44,10 @@ package struct TableHints: Sendable, Hashable {
     package var numeric: [String] = []
     /// True for runs that a version up to 0e29875 began. They must get the rows and columns that they have learnt from.
     package var keepsEarlierGuesses = false
+    /// True if a row whose cells are all empty is no row, since the run could not learn its gaps.
+    package var dropsEmptyRows = false
+    /// True for runs that a version up to f0eca60 began, which compared only the sizes of arrays in several files.
+    package var joinsByPlace = false
 
     package init() {}
 
@@ -57,4 +61,6 @@ package struct TableHints: Sendable, Hashable {
         return zip(Self.keys, areStated).filter(\.1).map(\.0)
     }
 
+    /// Each column is looked up by the hints, so the hash must not read thousands of names.
+    package func hash(into hasher: inout Hasher) { hasher.combine(categorical.count + numeric.count) }
 }

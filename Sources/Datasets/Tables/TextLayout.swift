@@ -22,6 +22,8 @@ struct TextLayout: Sendable {
     private(set) var numberShare = 0.0
     /// Whether a row may equal the names, and whether it may begin with `# `.
     private(set) var rowsMayEqualNames = false, rowsMayBeginWithHash = false
+    /// See ``TableHints/dropsEmptyRows``.
+    private(set) var dropsEmptyRows = true
     /// The columns of Geant4 with several numbers in a cell, and the sign between these.
     private(set) var vectorCells: Set<Int> = [], vectorSeparator = UInt8(ascii: ";")
 
@@ -61,6 +63,7 @@ struct TextLayout: Sendable {
                 hints.keepsEarlierGuesses
                 ? richest : richest.orBetterFitting(tables, column, ending: FileExtension.ofText(content.name))
         }
+        dropsEmptyRows = hints.dropsEmptyRows
         if names?.contains(where: { $0.contains("\u{FFFD}") }) == true {
             throw .notText(source: content.name, line: headerLine ?? 1)
         }
@@ -141,6 +144,21 @@ struct TextLayout: Sendable {
     private static let end = TextRecords.Place(byte: .max)
 
     var hasRows: Bool { columnCount > 0 && start.byte != Self.end.byte }
+
+    /// False for a list of prompts. Its lines are phrases, which commas seldom cut to one length, or classes of DiT: one whole
+    /// number each.
+    static func isTable(_ content: FileContent) throws(DatasetError) -> Bool {
+        let layout = try Self(content, TableHints())
+        var rows = TextRecords(content, separator: layout.separator, from: layout.start)
+        guard layout.hasRows, try rows.next() else { return layout.numberShare > 0.5 }
+        let start = try content.bytes(0..<min(1 << 16, content.count))
+        if layout.numberShare > 0.5 { return layout.columnCount > 1 || start.contains(DecimalMark.point.rawValue) }
+        let phraseCount = rows.cells.indices.count { rows[$0].contains(TextRecords.blanks) }
+        let isSpaced = layout.separator == TextRecords.blanks || start.contains([layout.separator, TextRecords.blanks])
+        return layout.columnCount > 1 && layout.evidence.mostRowsFit && 2 * phraseCount < layout.columnCount
+            && (!isSpaced
+                || layout.numberShare > 0 && (layout.separator != TextRecords.blanks || layout.evidence.namesFit))
+    }
 
     /// An ntuple of Geant4 begins with lines such as `#separator 44` and `#column double energy`. Nil for other files.
     private init?(ofGeant4 content: FileContent, _ hints: TableHints) {

@@ -20,6 +20,8 @@ struct TextRecords {
     private(set) var cells: [Range<Int>] = []
     /// True if it begins with `#`, outside of quotation marks.
     private(set) var beginsWithHash = false
+    /// True if a cell is in quotation marks.
+    private(set) var hasQuotation = false
 
     private let content: FileContent
     private let separator: UInt8
@@ -27,6 +29,8 @@ struct TextRecords {
     /// The place of the buffer in the file, and of the next byte in the buffer.
     private var bufferStart: Int, index = 0
     private var line: Int
+    /// True if the last line ended with a carriage return alone.
+    private var isAfterReturn = false
 
     private static let bufferSize = 1 << 16
     /// No text in a table is longer. A quotation mark that is never closed would take the rest of the file.
@@ -62,14 +66,17 @@ struct TextRecords {
         text.removeAll(keepingCapacity: true)
         cells.removeAll(keepingCapacity: true)
         guard try peek() != nil else { return false }
-        (place, beginsWithHash) = (Place(byte: bufferStart + index, line: line), false)
+        (place, beginsWithHash, hasQuotation) = (Place(byte: bufferStart + index, line: line), false, false)
         // The cell begins at `start`, and has something other than blanks up to `end`.
         var (start, end, isBegun) = (0, 0, false)
         while let byte = try peek() {
             index += 1
             if byte == Self.lineFeed || byte == Self.carriageReturn {
-                if byte == Self.carriageReturn, try peek() == Self.lineFeed { index += 1 }
-                line += 1
+                let isPair = try peek() == Self.lineFeed && byte == Self.carriageReturn
+                // Python's csv on Windows ends lines with CR CR LF, which has no cell between the two.
+                let isDoubled = isPair && isAfterReturn && bufferStart + index == place.byte + 1
+                (index, line, isAfterReturn) = (index + (isPair ? 1 : 0), line + 1, byte != Self.lineFeed && !isPair)
+                if isDoubled { return true }
                 break
             } else if separator == Self.blanks ? isBlank(byte) && isBegun : byte == separator {
                 text.removeLast(text.count - end)
@@ -79,7 +86,7 @@ struct TextRecords {
                 if isBegun { text.append(byte) }
             } else if byte == Self.quote, !isBegun, !beginsWithHash {
                 try readQuotation()
-                (end, isBegun) = (text.count, true)
+                (end, isBegun, hasQuotation) = (text.count, true, true)
             } else {
                 if !isBegun, cells.isEmpty, byte == UInt8(ascii: "#") { beginsWithHash = true }
                 text.append(byte)

@@ -1,6 +1,7 @@
 import DMDFiles
 
-/// The rows of a table: its records without empty ones, comments, and the names of files that were joined.
+/// The rows of a table: its records without blank lines, comments, and the names of files that were joined. A record with an empty
+/// cell for each column is a row of gaps, unless it is one of those that sheets have below their table.
 struct TextRows {
     private(set) var records: TextRecords
     /// The lines above the present row that were passed over, although they have a cell for each column.
@@ -10,10 +11,13 @@ struct TextRows {
     private let names: [[UInt8]]
     /// The columns that every row must have: all up to the last one with a name.
     private let fewestCells: Int
+    private var dropsEmptyRows: Bool
+    /// Where a row with text is known to begin.
+    private var filledByte = 0
 
     init(_ content: FileContent, _ layout: TextLayout, from place: TextRecords.Place? = nil) {
         records = TextRecords(content, separator: layout.separator, from: place ?? layout.start)
-        (self.layout, path) = (layout, content.name)
+        (self.layout, path, dropsEmptyRows) = (layout, content.name, layout.dropsEmptyRows)
         names = (layout.names ?? []).map { Array($0.utf8) }
         fewestCells = names.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? layout.columnCount
     }
@@ -29,6 +33,7 @@ struct TextRows {
             let count = records.cells.count
             let fits = count >= fewestCells && records.cells.dropFirst(layout.columnCount).allSatisfy(\.isEmpty)
             if records.isEmpty {
+                if fits, !dropsEmptyRows, try isAboveText() { return true }
                 if fits { gap.append(records.place.line) }
                 continue
             }
@@ -50,6 +55,16 @@ struct TextRows {
             return true
         }
         return false
+    }
+
+    /// True if a row with text follows, or if the record is `""`, as pandas writes a gap in a single column.
+    private mutating func isAboveText() throws(DatasetError) -> Bool {
+        guard records.place.byte > filledByte, !records.hasQuotation else { return true }
+        var ahead = self
+        ahead.dropsEmptyRows = true
+        dropsEmptyRows = try !ahead.next()
+        filledByte = ahead.records.place.byte
+        return !dropsEmptyRows
     }
 
     /// A row can begin with `#N/A`, or with a word such as `#ff0000`.

@@ -203,11 +203,12 @@ package struct FormerDefault<Configuration: Sendable>: Sendable {
 /// | 3 | up to 0ee599d | `run.defaults: 3` |
 /// | 4 | up to 4662535 | `run.defaults: 4` |
 /// | 5 | up to 0e29875 | `run.defaults: 5` |
-/// | 6 | since then | `run.defaults: 6` |
+/// | 6 | up to f0eca60 | `run.defaults: 6` |
+/// | 7 | since then | `run.defaults: 7` |
 package enum DefaultsVersion {
     /// The version of today's defaults. Raise it if you change a default after a release, and enter the old value into
     /// the configuration's `formerDefaults`.
-    package static let current = 6
+    package static let current = 7
 
     static let key = "run.defaults"
     /// A run records every key, but users never write all of these.

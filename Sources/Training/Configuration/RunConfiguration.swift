@@ -51,6 +51,8 @@ package struct RunConfiguration: Sendable, Equatable {
     package var tableHints: TableHints {
         var hints = data.table
         hints.keepsEarlierGuesses = run.defaults <= 5
+        hints.joinsByPlace = run.defaults <= 6
+        hints.dropsEmptyRows = run.defaults <= 6 || data.transform != .table || !data.conditions.isEmpty
         return hints
     }
 

@@ -45,7 +45,7 @@ struct DataCheckCommand: ParsableCommand {
         for path in paths where !ArrayFile.isPattern(path) && !FileManager.default.fileExists(atPath: path) {
             throw CommandFailure(.inputMissing, "\(path): no such file or folder")
         }
-        let hints = try RunConfiguration.draft(yaml: "run: {name: check}", overrides: overrides.assignments).tableHints
+        let hints = try RunConfiguration.draft(yaml: "run: {name: check}", overrides: overrides.assignments).data.table
         try hints.checkApply(to: path)
         var display = StepsDisplay()
         let survey =
