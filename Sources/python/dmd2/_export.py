@@ -6,23 +6,29 @@ import json
 import logging
 import pickle
 import random
+import re
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
 
-from ._call import Call, Signature
+from ._call import MARK, NESTING, Call, Signature
 from ._examples import Examples, named_conditions, read_examples
 from ._graph import CALL_KEY, Graph
 from ._guidance import Unconditional
-from ._messages import BAD_DATA, Error, listed
+from ._messages import BAD_DATA, Error, listed, warn
+from ._nests import flattened
 from ._progress import shown
 from ._types import Array, Data, Module, PathName
 
 # The model is tried on at most so many examples.
 TRIAL_COUNT = 13
 TRIAL_TIMES: list[list[float]] = [[0.5, 1.0], [0, 1]]
+# What models call their prediction among several results.
+RESULT_NAMES = {"epsilon": "eps|nois", "x0": "x_?0|start|clean|denoised|original", "v": r"(\b|_)v(\b|_)|veloc"}
+RESULT_NAMES |= {"flow": RESULT_NAMES["v"] + "|flow", "score": "score"}
 DRAWS_RANDOM_NUMBERS = (
     "the model draws random numbers, even after eval(); switch off its dropping of labels, as with "
     "conditions={..., 'cond_drop_prob': 0.0}, pass training=self.training to dropout, or give the inner network"
@@ -46,24 +52,29 @@ def export(model: Module, path: PathName, data: Data, *conditions: Data, **named
     if len(conditions) == 1 and isinstance(only := conditions[0], Mapping):
         conditions, named = (), {**only, **named}
     none = None if "unconditional" in signature.named else named.pop("unconditional", None)
+    named, nests = flattened(named, data)
     if hasattr(data, "shape"):
         data = data[:TRIAL_COUNT].to_numpy() if hasattr(data, "columns") else data[:TRIAL_COUNT]
     if any(isinstance(part, Mapping) for part in conditions):
         raise Error("give the conditions in one dictionary, or as arrays in the order of the model's arguments")
     parts = [part if hasattr(part, "ndim") else np.asarray(part) for part in conditions]
-    arguments = signature.order(list(named))[2:]
+    arguments = [name for name in signature.order([*named, *nests])[2:] if name not in [*named, *nests]]
     examples = read_examples(data, named_conditions(parts, arguments) | named or None, arguments, has_model=True)
-    call = call_for(model, examples)
-    stored = Unconditional(none, call.conditions, examples.arrays).arrays
+    signature.check_names(arguments[: len(parts)])
+    call = call_for(model, examples, nests)
     with shown("checking and exporting the model", after_seconds=5):
-        write_checked(model, call, examples.inputs(TRIAL_COUNT, call.conditions), Path(path), stored)
+        write_checked(model, call, examples, Path(path), none)
 
 
-def call_for(model: Module, examples: Examples, masks: Sequence[str] = ()) -> Call:
+def call_for(model: Module, examples: Examples, nests: dict[str, Data], masks: Sequence[str] = ()) -> Call:
     """The model gets those of the `masks` among the conditions for which it has an argument."""
     signature = Signature(model)
-    conditions = [name for name in examples.form.conditions if name not in masks or name in signature.named]
-    call = signature.call(conditions, examples.constants, {} if examples.form.container == "frame" else examples.sizes)
+    own = Call([], constants=examples.constants, nests=nests)
+    read = [name for name in examples.form.conditions if name not in masks or own.holders([name])[0] in signature.named]
+    holders = own.holders(read)
+    constants = dict.fromkeys(name for name in own.holders([*own.constants, *nests]) if name not in holders)
+    call = signature.call(holders, constants, {} if examples.form.container == "frame" else examples.sizes)
+    call = replace(call, conditions=read, constants=own.constants, nests=nests)
     if not call.arrays and len(set(map(tuple, examples.sizes.values()))) > 1:
         cure = f"name them like the arguments of forward({listed(signature.named)})"
         raise Error(f"{listed(examples.value_names)} have different sizes; {cure}")
@@ -82,19 +93,26 @@ def check_module(model: Module) -> None:
         raise Error(f"PyTorch {torch.__version__} cannot export the model; install 2.7 or newer")
 
 
-def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path, none: Mapping[str, Array]) -> Graph:
-    """`inputs` are some examples and their conditions. The model and PyTorch's random numbers stay as they are."""
+def write_checked(
+    model: Module, call: Call, examples: Examples, path: Path, unconditional: Data, prediction: str = ""
+) -> tuple[Graph, Unconditional]:
+    """Completes `call` by trials. The model and PyTorch's random numbers stay as they are."""
     import torch
 
+    inputs, names = examples.inputs(TRIAL_COUNT, call.conditions), [*call.conditions, *call.constants, *call.nests]
+    none = Unconditional(unconditional, call.conditions, examples.arrays, names + Signature(model).order(names)[2:])
     with torch.random.fork_rng(devices=[]):
         own = copy_for_export(model)
         # In a batch as long as another axis, a time of the wrong shape would spread over that axis without an error.
         sizes = {size for array in inputs for size in array.shape[1:]}
         batch = next((size for size in (3, 5, 7, 11) if size not in sizes), TRIAL_COUNT)
-        arguments = trial_arguments(own, call, inputs, batches=(batch, 2))
+        arguments = trial_arguments(own, call, inputs, (batch, 2), prediction)
+        if none.switch:
+            call.marked, call.switch = _dropped_condition(own, call, arguments, none.switch), none.switch
+            none.set(call.marked, MARK)
         uses_generator = _check_repeats(own, call, arguments)
         try:
-            write(own, call, arguments, path, none)
+            write(own, call, arguments, path, none.arrays)
         except Error as failure:
             if uses_generator:
                 raise Error(DRAWS_RANDOM_NUMBERS, BAD_DATA) from failure
@@ -107,7 +125,26 @@ def write_checked(model: Module, call: Call, inputs: Sequence[Array], path: Path
             f"forward({listed(Signature(model).named)}), as in conditions={{'label': y}}, with None for unused ones",
             BAD_DATA,
         )
-    return graph
+    return graph, none
+
+
+def _dropped_condition(model: Module, call: Call, arguments: tuple[Data, ...], switch: dict[str, Data]) -> str:
+    """The first one that changes the prediction, but not with the `switch`."""
+
+    def is_read(place: int, changes: dict[str, Data]) -> bool:
+        tried = [arguments[place], *(arguments[place] * 0 + number for number in (0, 1))]
+        inputs = [[own.clone() for own in (*arguments[:place], value, *arguments[place + 1 :])] for value in tried]
+        first, *others = (call.prediction(model, given, changes) for given in inputs)
+        return not all(first.allclose(other, rtol=0, atol=0, equal_nan=True) for other in others)
+
+    cure = "wrap the model in a small module in which a value such as the label -1 stands for no condition"
+    try:
+        for place, name in enumerate(call.conditions, 2):
+            if arguments[place].dtype.is_signed and is_read(place, {}) and not is_read(place, switch):
+                return name
+    except Exception as failure:  # of the user's code
+        raise Error(f"the model cannot be tried with unconditional={switch}: {failure}; {cure}") from failure
+    raise Error(f"with unconditional={switch}, the model drops none of its conditions; correct that, or {cure}")
 
 
 def write_features(features: Module, examples: Array, path: Path) -> Graph:
@@ -155,10 +192,12 @@ def copy_for_export(model: Module) -> Module:
     return own
 
 
-def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches: Sequence[int]) -> tuple[Data, ...]:
+def trial_arguments(
+    model: Module, call: Call, inputs: Sequence[Array], batches: Sequence[int], prediction: str = ""
+) -> tuple[Data, ...]:
     """Two examples, their times and their conditions. The times have the first usual form that the model takes.
 
-    It notes in `call` if the model also returns a variance.
+    It notes in `call` which result is the prediction, and if that has a variance.
     """
     import torch
 
@@ -173,13 +212,16 @@ def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches:
         x, *others = (tensor(*named, batch) for named in zip(["data", *call.conditions], inputs, strict=True))
         arguments = (x.float(), torch.tensor((pair * batch)[:batch]).reshape(-1, *[1] * axes), *others)
         try:
-            output = call(model, *(given.clone() for given in arguments))
+            results = call.results(model, [given.clone() for given in arguments], {})
         except Exception as failure:  # of the user's code
             failures.append(failure)
             continue
         doubled = tuple(size * (2 if axis == 1 else 1) for axis, size in enumerate(x.shape))
-        if torch.is_tensor(output) and output.shape in (x.shape, doubled):
-            call.has_variance = output.shape != x.shape
+        sizes, output = [getattr(result, "shape", None) for _, result in results], results[0][1]
+        # Hidden states often have twice the channels too, so these count only in the first result.
+        if fitting := [n for n, own in enumerate(sizes) if own == x.shape or n == 0 and own == doubled]:
+            call.result = _prediction_among({place: results[place][0] for place in fitting}, prediction)
+            call.has_variance = sizes[call.result] != x.shape
             return tuple(given[:2].clone() for given in arguments)
         found = f"the sizes {list(output.shape)}" if torch.is_tensor(output) else f"a {type(output).__name__}"
         cure = "give the inner network, or wrap it to return only the prediction, without a loss"
@@ -189,7 +231,19 @@ def trial_arguments(model: Module, call: Call, inputs: Sequence[Array], batches:
     shapes = [[batches[0], *sizes] for sizes in (inputs[0].shape[1:], (), *(c.shape[1:] for c in inputs[1:]))]
     # The first two trials differ in the type of the time, and either may be the model's.
     reasons = "; with whole times: ".join(dict.fromkeys(map(str, failures[:2])))
-    raise Error(f"model(noisy, time, *conditions) fails for the sizes {listed(shapes)}: {reasons}") from failures[0]
+    call_text = f"model(noisy, time, *conditions) fails for the sizes {listed(shapes)}"
+    cure = f"check the order of forward({listed(Signature(model).named)}), or wrap it; {NESTING}"
+    raise Error(f"{call_text}: {reasons}; {cure}") from failures[0]
+
+
+def _prediction_among(names: dict[int, str], prediction: str) -> int:
+    """The place of the result whose name says so, or else the first."""
+    for pattern in RESULT_NAMES.get(prediction), "^(sample|pred|prediction|out|output)$":
+        if pattern and len(found := [n for n, name in names.items() if re.search(pattern, name.lower())]) == 1:
+            return found[0]
+    if len(set(names.values())) > 1:
+        warn(f"the first of {listed(names.values())} is taken for the prediction; wrap the model if that is wrong")
+    return min(names)
 
 
 def write(

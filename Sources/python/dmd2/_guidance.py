@@ -1,11 +1,13 @@
 """Classifier-free guidance, as the keys of a run say it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 import numpy as np
 
 from ._arrays import as_array
+from ._examples import is_constant
 from ._messages import Error, listed, warn
+from ._nests import entries
 from ._types import Array, Data
 
 # The share of the examples that a teacher of dmd2 learns without their conditions.
@@ -25,19 +27,34 @@ def guidance_keys(guidance: float, unconditional: Data, times: Data, has_model: 
 
 
 class Unconditional:
-    """What stands for no condition: the `words` of `network.unconditional`, and `arrays` for the model's file."""
+    """What stands for no condition: the `words` of `network.unconditional`, and `arrays` for the model's file.
 
-    def __init__(self, given: Data, conditions: Sequence[str], examples: Mapping[str, Array]) -> None:
-        self.words: list[str] = []
+    The `switch` has the other values of some of the module's `arguments`, such as a flag, or None for a condition.
+    """
+
+    def __init__(
+        self, given: Data, conditions: Sequence[str], examples: Mapping[str, Array], arguments: Collection[str] = ()
+    ) -> None:
+        self._examples, self._words = examples, dict.fromkeys([] if given is None else conditions, "same")
         self.arrays: dict[str, Array] = {}
-        if given is None:
-            return
-        if not isinstance(given, Mapping) and len(conditions) == 1:
-            given = {conditions[0]: given}
-        if not isinstance(given, Mapping) or not given.keys() <= set(conditions):
-            raise Error(f"give unconditional as a dictionary with some of the model's conditions: {listed(conditions)}")
-        for name in conditions:
-            self.words.append(self._word(name, given[name], examples.get(name)) if name in given else "same")
+        self.switch: dict[str, Data] = {}
+        if given is not None and not isinstance(given, Mapping):
+            given = {conditions[0] if len(conditions) == 1 else "": given}
+        for name, value in entries(given or {}, [*conditions, *arguments]).items():
+            if name in arguments and (value is None or is_constant(value) and name not in conditions):
+                self.switch[name] = value
+            elif name in conditions:
+                self.set(name, value)
+            else:
+                names = listed(dict.fromkeys([*conditions, *arguments]))
+                raise Error(f"give unconditional as a dictionary with some of the model's arguments: {names}")
+
+    @property
+    def words(self) -> list[str]:
+        return list(self._words.values())
+
+    def set(self, name: str, value: Data) -> None:
+        self._words[name] = self._word(name, value, self._examples.get(name))
 
     def _word(self, name: str, value: Data, examples: Array | None) -> str:
         if isinstance(value, str):

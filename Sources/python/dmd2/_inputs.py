@@ -3,18 +3,20 @@
 import hashlib
 import os
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ._arrays import save
-from ._call import Signature
+from ._call import Call, Signature
 from ._earlier import earlier_keys, earlier_source
 from ._examples import Examples, column_labels, read_examples
 from ._export import TRIAL_COUNT, call_for, frozen_parameters, write_checked, write_features
 from ._folder import Folder, stored_input
+from ._form import by_name
 from ._graph import Graph
 from ._guidance import Unconditional
 from ._messages import BAD_DATA, Error, listed, warn
+from ._nests import flattened
 from ._programs import assignments
 from ._progress import shown
 from ._teacher_samples import blank_data, drawn_by_dmd2, drawn_by_owner, with_conditions
@@ -43,6 +45,7 @@ class Inputs:
     samples: Data
     minutes: float
     progress: bool
+    _nests: dict[str, Data] = field(default_factory=dict, init=False)
 
     @property
     def is_onnx(self) -> bool:
@@ -81,9 +84,22 @@ class Inputs:
                 raise folder.refusal("no features and no samples")
             keys |= earlier_keys(folder, source, self._module, data, self.conditions)
         else:
+            self._open_containers(data)
             data = blank_data(self.shape, self.conditions) if self._draws_data else data
             keys |= self._stored(folder, data, keys, stated)
         return _merged(keys, stated)
+
+    def _open_containers(self, data: Data) -> None:
+        if isinstance(self.conditions, Mapping):
+            self.conditions, self._nests = flattened(self.conditions, data)
+        elif isinstance(self.conditions, tuple) and len(self._arguments) >= len(self.conditions):
+            found, self._nests = flattened(dict(zip(self._arguments, self.conditions, strict=False)), data)
+            self.conditions = found if self._nests else self.conditions
+
+    @property
+    def _arguments(self) -> list[str]:
+        """Those of the module that take conditions by position."""
+        return [] if self._module is None else Signature(self._module).order()[2:]
 
     def _conditions_of_file(self) -> list[Data]:
         if self._module is not None:
@@ -105,7 +121,7 @@ class Inputs:
                 keys["data.source"] = _stored_data(folder, examples)
             if callable(self.features):
                 keys["distil.features"] = _stored_features(folder, self.features, examples)
-            keys |= self._stored_model(folder, examples, masks)
+            keys |= self._stored_model(folder, examples, masks, str(stated.get("network.prediction")))
         if self._draws_data:
             keys["data.source"] = self._stored_stand_ins(folder, examples, _merged(files | keys, stated))
         elif self.data is not None and self.samples is not None and not is_path(self.samples):
@@ -113,8 +129,9 @@ class Inputs:
         return keys
 
     def _examples(self, data: Data, masks: list[str]) -> Examples:
-        arguments = [] if self._module is None else Signature(self._module).order()[2:]
-        examples = read_examples(data, self.conditions, arguments, has_model=self.is_onnx or self._module is not None)
+        examples = read_examples(data, self.conditions, self._arguments, self.is_onnx or self._module is not None)
+        if self._module is not None and examples.form.container == "array" and by_name(self.conditions) is None:
+            Signature(self._module).check_names(examples.form.conditions)
         if self._module is None and examples.constants:
             raise Error(f"conditions need a row for each example, not {listed(map(repr, examples.constants.values()))}")
         counts = {name: len(array) for name, array in examples.arrays.items()}
@@ -125,7 +142,7 @@ class Inputs:
             raise Error(f"{listed(missing)} is not among the conditions: {listed(examples.form.conditions)}")
         return examples
 
-    def _stored_model(self, folder: Folder, examples: Examples, masks: list[str]) -> Keys:
+    def _stored_model(self, folder: Folder, examples: Examples, masks: list[str], prediction: str) -> Keys:
         def ordered(read: list[str]) -> Keys:
             names = read + [name for name in masks if name not in read]
             return {"data.conditions": names} if set(names) == set(examples.form.conditions) else {}
@@ -137,11 +154,11 @@ class Inputs:
             return ordered(graph.conditions)
         if self._module is None:
             return {}
-        call = call_for(self.model, examples, masks)
-        none = Unconditional(self.unconditional, call.conditions, examples.arrays)
+        call = call_for(self.model, examples, self._nests, masks)
         with folder.draft() as draft:
-            inputs = examples.inputs(TRIAL_COUNT, call.conditions)
-            graph = write_checked(self.model, call, inputs, draft / "model.onnx", none.arrays)
+            graph, none = write_checked(
+                self.model, call, examples, draft / "model.onnx", self.unconditional, prediction
+            )
             place = folder.keep(draft, "model", hashlib.sha256(f"{graph.digest} {call.stored}".encode()).hexdigest())
         keys: Keys = {"teacher.weights": place / "model.onnx", "network.frozen": frozen_parameters(self.model, graph)}
         return keys | ordered(call.conditions) | {"network.unconditional": none.words}
@@ -177,8 +194,9 @@ class Inputs:
             return folder.keep(draft, "samples", _digest(save(arrays, draft / "samples.npz"))) / "samples.npz"
 
     def _drawn_by_owner(self, examples: Examples, counts: range, minutes: float) -> dict[str, Array]:
+        call = Call(examples.form.conditions, constants=examples.constants, nests=self._nests)
         with shown("drawing with your sampler", self.progress, 1):
-            return drawn_by_owner(self.samples, examples, counts, minutes)
+            return drawn_by_owner(self.samples, call, examples, counts, minutes)
 
 
 def _merged(found: Mapping[str, object], stated: Keys) -> Keys:

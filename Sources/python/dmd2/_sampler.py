@@ -11,10 +11,11 @@ import numpy as np
 from ._call import Call
 from ._graph import Graph
 from ._messages import Error, listed
+from ._nests import entries
 from ._types import Data, Module
 
 
-def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph) -> None:
+def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph | None) -> None:
     """A module that was built anew also needs what was not trained, such as statistics and random frequencies."""
     import torch
 
@@ -27,7 +28,9 @@ def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph) -> 
     for name, weight in trained.items():
         if own(name, weight) is None:
             raise Error(f"the model has no {name} of {list(weight.shape)}; give the module that was distilled")
-    kept = {name: torch.tensor(tensor) for name, tensor in teacher.tensors() if name not in trained}
+    kept = {
+        name: torch.tensor(tensor) for name, tensor in (teacher.tensors() if teacher else ()) if name not in trained
+    }
     with torch.inference_mode():
         for name, weight in (*kept.items(), *trained.items()):
             if (target := own(name, weight)) is not None and not torch.equal(target.to(weight), weight):
@@ -44,21 +47,25 @@ def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[
     waves, mask = json.loads(metadata["student.waves"]), json.loads(metadata.get("student.mask", "null"))
     inputs_of_student = call.conditions + json.loads(metadata.get("student.maskInputs", "[]"))
     names = order if set(order) == set(inputs_of_student) else inputs_of_student
+    holders = call.holders(names)
 
     def draw(*inputs: Data, **named: Data) -> Data:
         noises = [call.joined(z) if call.arrays and isinstance(z, Mapping) else z for z in inputs[: len(steps)]]
         given = inputs[len(steps) :]
         if len(noises) < len(steps) or not all(torch.is_tensor(z) and z.shape == noises[0].shape for z in noises):
             raise Error(f"give a torch.Tensor of noise for each call ({len(steps)}), and then the conditions")
-        if len(given) > len(names) or named.keys() != set(names[len(given) :]):
-            raise Error(f"after the noise, give the conditions that the student has learnt: {listed(names)}")
-        named |= zip(names, given, strict=False)
+        if len(given) > len(holders) or named.keys() != set(holders[len(given) :]):
+            raise Error(f"after the noise, give the conditions that the student has learnt: {listed(holders)}")
+        named = entries(named | dict(zip(holders, given, strict=False)), names)
+        if missing := [name for name in names if name not in named]:
+            raise Error(f"the conditions lack {listed(missing)}; give them in the containers that distil got")
         conditions = [like_in_training(named[name], noises[0]) for name in inputs_of_student]
         y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
         y = y + sum(_wave(wave, noises[0], steps[0]["noise"]) for wave in waves)
         for c, noise in zip(steps, noises, strict=True):
             x, times = y + c["noise"] * noise, noise.new_full((len(noise), *time_sizes), c["time"], dtype=time_type)
-            output = call(model, c["input"] * x, times, *(part.clone() for part in conditions[: len(call.conditions)]))
+            known = [part.clone() for part in conditions[: len(call.conditions)]]
+            output = call.prediction(model, [c["input"] * x, times, *known], {})
             y = (c["baseline"] * guess + c["skip"] * x + c["output"] * output).clamp(c["least"], c["most"])
             y = _completed(y, mask, conditions) if mask else y
         return call.split(y) if call.arrays else y

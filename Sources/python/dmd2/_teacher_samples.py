@@ -8,6 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from ._arrays import as_array, save
+from ._call import Call
 from ._examples import Examples, is_constant, named_conditions
 from ._messages import BAD_DATA, Error, listed
 from ._programs import command
@@ -45,7 +46,9 @@ def with_conditions(samples: Data, examples: Examples, rows: Array | None = None
     return arrays | known
 
 
-def drawn_by_owner(draw: Callable[..., Data], examples: Examples, counts: range, minutes: float) -> dict[str, Array]:
+def drawn_by_owner(
+    draw: Callable[..., Data], call: Call, examples: Examples, counts: range, minutes: float
+) -> dict[str, Array]:
     """As many of the `counts` as the time allows, for conditions in random order."""
     import torch
 
@@ -61,7 +64,7 @@ def drawn_by_owner(draw: Callable[..., Data], examples: Examples, counts: range,
             noises = [torch.randn(len(rows), *sizes) for sizes in examples.sizes.values()]
             conditions = [like_in_training(examples.arrays[name][rows], noises[0]) for name in examples.form.conditions]
             try:
-                samples = draw(*noises, *conditions)
+                samples = draw(*noises, *call.arguments(conditions, {})[0])
             except Exception as failure:  # of the user's code
                 raise Error(f"samples({listed(['noise', *examples.form.conditions])}) fails: {failure}") from failure
             batches.append(with_conditions(samples, examples, rows))
