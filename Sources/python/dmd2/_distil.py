@@ -7,7 +7,8 @@ from ._export import check_module
 from ._folder import Folder, recorded
 from ._guidance import guidance_keys
 from ._inputs import Inputs, is_path
-from ._messages import BAD_DATA, Error, listed
+from ._messages import Error, listed
+from ._parquet import parquet_files, read_parquet
 from ._programs import assignments, command
 from ._schedule import schedule_text
 from ._student import Student
@@ -56,6 +57,7 @@ def distil(
         model: A PyTorch module that is called as `model(noisy, time, *conditions)`, or the path of its ONNX file.
             It is not changed.
         data: An array, a tensor, a `Dataset`, a data frame, a dictionary of arrays, or the path of a file or folder.
+            Parquet files can also be a list of paths.
             With a model, scale the data as you did when you trained it.
         conditions: What you want to choose when you sample, such as a class or an energy. For a data frame, a
             dictionary or a file, give the names of columns. Otherwise give an array with a row for each example, a
@@ -91,8 +93,8 @@ def distil(
     """
     if data is None and shape is None and samples is None:
         model, data = None, model
-    if is_path(data) and Path(data).suffix.lower() == ".parquet":
-        data = _read_parquet(data)
+    if parts := parquet_files(data):
+        data = read_parquet(data, parts)
     settings = dict(settings or {})
     inputs = Inputs(model, data, conditions, features, unconditional, shape, samples, minutes, progress)
     _check_arguments(inputs, prediction, settings)
@@ -108,17 +110,6 @@ def distil(
         options = [f"--minutes={inputs.minutes_of_run}", f"--calls={calls}", *["--fresh"] * fresh]
         command("run", source, *options, *assignments(keys | {"run.folder": home.run}), shows_progress=progress)
     return Student(home.run)
-
-
-def _read_parquet(path: PathName) -> Data:
-    try:
-        import pandas
-
-        return pandas.read_parquet(path)
-    except ImportError as failure:
-        raise Error("a Parquet file is read through pandas and pyarrow; install them") from failure
-    except (OSError, ValueError) as failure:
-        raise Error(f"{path} cannot be read as Parquet: {failure}", BAD_DATA) from failure
 
 
 def _check_arguments(inputs: Inputs, prediction: str | None, settings: Mapping[str, object]) -> None:
