@@ -2,6 +2,7 @@
 
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -13,14 +14,21 @@ TICK_SECONDS = 3
 class Progress:
     def __init__(self, bar: Data) -> None:
         self._bar = bar
+        # The first count of a stage tells nothing of its pace: it includes the start, or the steps of an earlier call.
+        self._first = (0, 0.0)
 
     def step(self, stage: str, done: int, total: int) -> None:
-        bar = self._bar
+        bar, now = self._bar, time.monotonic()
         if bar.disable:
             return
+        bar.bar_format = "{desc}: {bar:20} {n}/{total} [{elapsed}]"
+        if bar.desc != stage or done <= self._first[0]:
+            self._first = (done, now)
+        else:
+            seconds_left = (now - self._first[1]) / (done - self._first[0]) * (total - done)
+            bar.bar_format = bar.bar_format.replace("]", f"<{bar.format_interval(seconds_left)}]")
         if bar.desc != stage:
-            bar.desc, bar.bar_format = stage, "{desc}: {bar:20} {n}/{total} [{elapsed}<{remaining}]"
-            bar.total = total
+            bar.desc, bar.total = stage, total
             if not bar.delay:  # it would draw the bar at once
                 bar.reset()
         bar.update(done - bar.n)
