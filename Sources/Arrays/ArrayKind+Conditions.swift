@@ -1,12 +1,43 @@
+import DMDCoordination
 import DMDDatasets
 import DMDFiles
 import DMDLibrary
 import DMDRuns
 import DMDTraining
-import DMDTransforms
+package import DMDTransforms
+
+/// Rows of conditions in the units of the data, which are read when they are needed.
+package struct ConditionRows {
+    package let count: Int
+    package let rows: (Range<Int>) throws -> [[Double]]
+}
+
+extension ConditionRows {
+    package init(_ all: [[Double]]) { self.init(count: all.count) { Array(all[$0]) } }
+}
 
 // The conditions for which somebody wants samples.
 extension ArrayKind {
+    /// Reads conditions of the data, in an endless order that the seed decides.
+    ///
+    /// Throws: unless all prepared examples are there. The message says what they are `neededFor`.
+    package func conditionsOfData(_ transform: ArrayTransform, seed: UInt64 = 0, neededFor purpose: String) throws
+        -> (Range<Int>) throws -> [[Double]]
+    {
+        guard transform.conditionCount > 0 else { return { $0.map { _ in [] } } }
+        let failure = CommandFailure(
+            .badData,
+            "\(RunFolderLayout(configuration.run.folder).latents): prepared examples are missing or damaged, and their conditions "
+                + "are needed for \(purpose); continue the run, which prepares them again from the data")
+        guard let prepared = try? preparedExamples(), prepared.count == savedSource?.count ?? prepared.count else {
+            throw failure
+        }
+        let order = SampleOrder(seed: seed, count: prepared.count)
+        return { range in
+            do { return try prepared.conditions(range.map { order.sample(at: $0).index }) } catch { throw failure }
+        }
+    }
+
     /// Numbers, and words of classes.
     package func conditions(typed texts: [String]) throws -> [Double] {
         let transform = try transform() ?? savedTransform()
@@ -21,30 +52,49 @@ extension ArrayKind {
     }
 
     /// The rows of a file that has the conditions under their names in the data, or without names in their order. Arrays have the
-    /// data's axes, or are flat.
-    package func conditions(inFile path: String) throws -> [[Double]] {
+    /// data's axes, or are flat. Without the axis of the examples, they are a single row.
+    package func conditions(inFile path: String) throws -> ConditionRows {
         let transform = try transform() ?? savedTransform()
         let wanted = fields(of: transform).conditions
-        let arrays = try Self.conditionArrays(wanted, in: path)
-        let expected =
-            arrays.valueFields.count == wanted.count ? wanted : [Field(name: "conditions", sizes: [wanted.width])]
-        for (found, own) in zip(arrays.valueFields, expected) where !wanted.isEmpty {
-            let (axes, name) = (found.sizes.filter { $0 > 1 }, own.name.onOneLine)
-            guard found.width == own.width, axes.count < 2 || axes == own.sizes.filter({ $0 > 1 }) else {
-                throw DatasetError.unusable(
-                    source: path,
-                    problem:
-                        "an example has \(name) \(found.sizes), but in the data \(own.sizes); give it those axes, after that of the examples"
-                )
-            }
-            if found.mask != nil {
-                throw DatasetError.unusable(
-                    source: path, problem: "\(name) has missing values; put numbers in their place")
-            }
+        var opened = try Self.conditionArrays(wanted, in: path)
+        if let masked = opened.valueFields.first(where: { $0.mask != nil }) {
+            throw DatasetError.unusable(
+                source: path, problem: "\(masked.name.onOneLine) has missing values; put numbers in their place")
         }
-        let given = try arrays.rows(0..<arrays.count).map(\.values)
-        var rows = try transform.conditions(given, of: arrays.valueFields)
-        for (place, (found, own)) in zip(arrays.valueFields.columns, wanted.columns).enumerated()
+        // Known values may be missing in the holes of their mask. The transform refuses all other gaps by name.
+        opened.allowsGaps = true
+        let (arrays, found) = (opened, opened.valueFields)
+        let expected = found.count == wanted.count ? wanted : [Field(name: "conditions", sizes: [wanted.width])]
+        func misfit(_ sizes: [Int], _ own: Field) -> Bool {
+            let axes = sizes.filter { $0 > 1 }
+            return sizes.reduce(1, *) != own.width || axes.count > 1 && axes != own.sizes.filter { $0 > 1 }
+        }
+        if arrays.count > 1, found.count == expected.count,
+            !zip(found, expected).contains(where: { misfit([arrays.count] + $0.sizes, $1) })
+        {
+            let whole = found.map {
+                Field(name: $0.name, sizes: [arrays.count * $0.width], words: $0.words, time: $0.time)
+            }
+            let row = try arrays.values.flatMap { try $0.examples(0..<arrays.count) }
+            return ConditionRows(try conditions([row], of: whole, transform))
+        }
+        if !wanted.isEmpty, let (other, own) = zip(found, expected).first(where: { misfit($0.sizes, $1) }) {
+            throw DatasetError.unusable(
+                source: path,
+                problem:
+                    "an example has \(own.name.onOneLine) \(other.sizes), but in the data \(own.sizes); give it those axes, after that of the examples"
+            )
+        }
+        return ConditionRows(count: arrays.count) {
+            try conditions(arrays.rows($0).map(\.values), of: found, transform)
+        }
+    }
+
+    /// The conditions for rows of a file with these fields.
+    private func conditions(_ given: [[Double]], of found: [Field], _ transform: ArrayTransform) throws -> [[Double]] {
+        let wanted = fields(of: transform).conditions
+        var rows = try transform.conditions(given, of: found)
+        for (place, (found, own)) in zip(found.columns, wanted.columns).enumerated()
         where own.field.words != nil {
             for (number, members) in Dictionary(grouping: rows.indices, by: { given[$0][place] }) {
                 guard let meant = try numberedClass(found.field.words?[Int(number)] ?? "\(number)", of: own.field)

@@ -215,7 +215,10 @@ extension ArrayKind {
                 throw arrays.error(about: fault, example: fault.example.map { indices[$0] })
             }
         }()
-        return (transform.masked(by: arrays.entryMask), notes + (try self.notes(on: sample, of: arrays, transform)))
+        return (
+            transform.masked(by: arrays.entryMask, sample: sample),
+            notes + (try self.notes(on: sample, of: arrays, transform))
+        )
     }
 
     /// Which numbers the networks draw for a row; nil unless they learn a table. A given teacher keeps its own.
@@ -418,14 +421,6 @@ extension ArrayKind {
             transform.isIntact
         else { throw .damaged(path: transformFile, reason: "it is not the JSON that the stage prepare wrote") }
         return HashedTransform(transform, json: json)
-    }
-
-    /// Returns `count` conditions of the data, in an order that the seed decides.
-    package func someConditions(count: Int, seed: UInt64 = 0) throws -> [[Double]] {
-        guard try savedTransform().conditionCount > 0 else { return Array(repeating: [], count: count) }
-        let prepared = try preparedExamples()
-        let order = SampleOrder(seed: seed, count: prepared.count)
-        return try prepared.conditions((0..<count).map { order.sample(at: $0).index })
     }
 
     /// The saved transform. That of an earlier version gets its names from the configuration, and the ranges of its conditions

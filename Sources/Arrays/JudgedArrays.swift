@@ -40,7 +40,7 @@ struct JudgedArrays: JudgedData {
         (certifyingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
         conditions = try prepared.conditions(indices)
         (self.kind, self.source, self.prepared) = (kind, source, prepared)
-        studentTransform = kind.calibrated(prepared.transform, for: student)
+        studentTransform = try kind.calibrated(prepared.transform, for: student, keeps: true)
 
         let some = heldOut.spread(atMost: min(5000, max(4, (1 << 21) / source.elementCount)))
         let sample: [ArrayData.Row] = try source.rows(some).map {

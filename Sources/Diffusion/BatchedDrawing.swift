@@ -13,19 +13,20 @@ package struct BatchedDrawing {
     private let seed: UInt64
     private let purpose: RandomPurpose
     private let batch: Int
+    private let first: Int
 
-    /// Images of the shape that `denoiser` makes, at most `batch` at a time.
-    package init(_ denoiser: Denoiser, seed: UInt64, purpose: RandomPurpose, batch: Int) {
+    /// Images of the shape that `denoiser` makes, at most `batch` at a time. The noise of the first has the number `first`.
+    package init(_ denoiser: Denoiser, seed: UInt64, purpose: RandomPurpose, batch: Int, first: Int = 0) {
         precondition(batch >= 1, "BatchedDrawing: batches of \(batch)")
         imageShape = Array(denoiser.shape(1).list.dropFirst())
-        (self.seed, self.purpose, self.batch) = (seed, purpose, batch)
+        (self.seed, self.purpose, self.batch, self.first) = (seed, purpose, batch, first)
     }
 
     /// Draws some of the images that `condition` describes, all at once.
     package func images(_ range: Range<Int>, of condition: Condition, _ generate: Generator) -> Tensor {
         generate(condition[range]) { number in
             RandomStream(seed: seed, purpose: purpose, draw: number)
-                .normal(Shape([range.count] + imageShape), step: 0, firstSample: range.lowerBound)
+                .normal(Shape([range.count] + imageShape), step: 0, firstSample: first + range.lowerBound)
         }
     }
 

@@ -20,8 +20,7 @@ package enum AtomicFile {
     package static func replace<Result>(
         _ path: String, write: (_ temporary: String) throws(CheckpointError) -> Result
     ) throws(CheckpointError) -> Result {
-        let (folder, name) = (path.parentFolder, (path as NSString).lastPathComponent)
-        let temporary = (folder as NSString).appendingPathComponent(".\(name).\(getpid())")
+        let temporary = temporary(for: path)
         do throws(CheckpointError) {
             let result = try write(temporary)
             try DurableFolder.rename(temporary, to: path)
@@ -29,8 +28,36 @@ package enum AtomicFile {
         } catch {
             // The first error says what is wrong.
             try? DurableFolder.remove(temporary)
-            throw error
+            guard case .system(let operation, let place, let reason) = error, place.hasPrefix(temporary) else {
+                throw error
+            }
+            throw .system(operation: operation, path: path, reason: reason)
         }
+    }
+
+    /// The same for content that is computed while it is written, which can fail in any way.
+    package static func stream(to path: String, write: (_ temporary: String) throws -> Void) throws {
+        var failure: (any Error)?
+        do {
+            try replace(path) { temporary throws(CheckpointError) in
+                do { try write(temporary) } catch let error as CheckpointError { throw error } catch {
+                    failure = error
+                    throw .incomplete(path: path, reason: "\(error)")
+                }
+            }
+        } catch { throw failure ?? error }
+    }
+
+    /// Removes what this process has written for `path` so far: the temporary file, and those whose names go on after a dot.
+    package static func abandon(_ path: String) throws(CheckpointError) {
+        let own = (temporary(for: path) as NSString).lastPathComponent
+        for name in try DurableFolder.names(in: path.parentFolder) where (name + ".").hasPrefix(own + ".") {
+            try DurableFolder.remove(path.parentFolder + "/" + name)
+        }
+    }
+
+    private static func temporary(for path: String) -> String {
+        (path.parentFolder as NSString).appendingPathComponent(".\((path as NSString).lastPathComponent).\(getpid())")
     }
 
     /// Copies a file, or all files in a folder. Links are followed, so the copy shares nothing with its source.

@@ -52,6 +52,17 @@ package struct EntryMask: Sendable, Equatable, Codable {
         example.indices.map { isDrawn($0, conditions) ? example[$0] : 0 }
     }
 
+    /// The place of the flag for each of the ``known`` numbers, in an example of so many entries. Nil if there are none, or if one
+    /// serves entries with different flags.
+    package func flagsOfKnown(entryCount: Int) -> [Int]? {
+        guard let known else { return nil }
+        let places = known.places.indices.map { flags.place(ofEntry: ($0 - known.places.lowerBound) * known.repeats) }
+        let areUnique = (0..<entryCount).allSatisfy {
+            places[known.place(ofEntry: $0) - known.places.lowerBound] == flags.place(ofEntry: $0)
+        }
+        return areUnique ? places : nil
+    }
+
     /// For statistics of single numbers: an entry that is not drawn gets a value that other examples have in its place, or else any
     /// drawn value.
     package func imputed(_ examples: [[Double]], _ conditions: [[Double]]) -> [[Double]] {

@@ -5,18 +5,36 @@ import DMDTransforms
 
 // What a student of arrays takes from its caller, and gives back.
 extension ArrayTransform {
-    /// What a network reads of conditions in the units of the data. Throws: if there are none, or if they do not fit.
-    package func condition(_ conditions: [[Double]], seed: UInt64, sigmaData: Float) throws(DMDError) -> Condition {
+    /// The conditions as the student uses them: known values are 0 in the holes of their mask, as in its training.
+    ///
+    /// Throws: if there are none, or if they do not fit.
+    package func usable(_ conditions: [[Double]]) throws(DMDError) -> [[Double]] {
         guard !conditions.isEmpty, conditions.allSatisfy({ $0.count == conditionCount }) else { throw wrongCount }
-        let limits = conditionLimits
-        for row in conditions {
+        let (limits, holes) = (conditionLimits, Array(zip(mask?.known?.places ?? 0..<0, holeFlags ?? [])))
+        return try conditions.map { given throws(DMDError) in
+            if let place = mask?.flags.places.first(where: { given[$0] != 0 && given[$0] != 1 }) {
+                throw .argument(
+                    "conditions: the mask \(limits[place].name.onOneLine) is \(NumberText.round(given[place])); "
+                        + "it must be 1 for the entries that are generated, and 0 for the others")
+            }
+            var row = given
+            for (known, flag) in holes where row[flag] == 1 { row[known] = 0 }
             if let refusal = zip(limits, row).lazy.compactMap({ $0.refusal(of: $1) }).first {
                 throw .argument("conditions: \(refusal)")
             }
+            return row
         }
-        return Condition(
+    }
+
+    /// What a network reads of conditions in the units of the data, for the examples from number `first` on.
+    ///
+    /// Throws: if they are not ``usable(_:)``.
+    package func condition(_ conditions: [[Double]], first: Int = 0, seed: UInt64, sigmaData: Float) throws(DMDError)
+        -> Condition
+    {
+        Condition(
             labels: conditions.map { _ in nil },
-            numbers: conditions.enumerated().map {
+            numbers: zip(first..., try usable(conditions)).map {
                 known(conditions: $1, drawn: drawn(for: $0, $1, seed: seed, sigmaData: sigmaData), sigmaData: sigmaData)
             })
     }
@@ -76,26 +94,27 @@ extension ArrayTransform {
         return rows.lazy.flatMap { zip(limits, $0) }.compactMap { $0.doubt(about: $1) }.first
     }
 
-    /// Decodes a network's finite numbers for some examples, which are numbered as their conditions.
+    /// Decodes a network's finite numbers for some examples, which are numbered as their conditions, plus `first`. They are NaN in the
+    /// ``missingPlaces``.
     ///
     /// Throws: if an example is not finite in the units of the data.
-    package func examples(_ numbers: [Float], conditions: ArraySlice<[Double]>, seed: UInt64, sigmaData: Float)
-        throws(DMDError)
-        -> [[Double]]
-    {
+    package func examples(
+        _ numbers: [Float], conditions: ArraySlice<[Double]>, first: Int = 0, seed: UInt64, sigmaData: Float
+    ) throws(DMDError) -> [[Double]] {
         var (rows, made) = ([Float](), networkPlaces.count)
         for (index, own) in conditions.enumerated() {
-            rows += drawn(for: conditions.startIndex + index, own, seed: seed, sigmaData: sigmaData)
+            rows += drawn(for: first + conditions.startIndex + index, own, seed: seed, sigmaData: sigmaData)
             rows += numbers[index * made..<(index + 1) * made]
         }
         let examples = decoded(rows: rows, conditions: Array(conditions), sigmaData: sigmaData)
         guard table == nil else { return examples }
-        for (number, example) in zip(conditions.indices, examples) {
+        for (index, example) in zip(conditions.indices, examples) {
             guard let place = example.firstIndex(where: { !$0.isFinite }) else { continue }
             throw .argument(
-                "number \(place) of example \(number) is not finite; check its conditions, \(conditions[number])")
+                "number \(place) of example \(first + index) is not finite; check its conditions, \(conditions[index])")
         }
-        return examples
+        let missing = missingPlaces
+        return examples.map { missing.reduce(into: $0) { $0[$1] = .nan } }
     }
 
     /// What a student makes of which conditions, as lines for people.
@@ -106,7 +125,7 @@ extension ArrayTransform {
             let unit = field.time.map { $0.isDate ? ", in seconds since 1970-01-01" : ", in seconds" }
             return field.name + (words ?? unit ?? (field.sizes.isEmpty ? "" : sizes))
         }
-        let gaps = table?.hasGaps == true ? ["NaN stands for a missing value"] : []
+        let gaps = table?.hasGaps == true || !missingPlaces.isEmpty ? ["NaN stands for a missing value"] : []
         let grid = cellPlaces == nil ? layerQuantiles?.grid : nil
         let order = grid.map { ["that is \($0[0]) layers x \($0[1]) angles x \($0[2]) radii"] } ?? []
         return ["Values:"] + (values + order + gaps).map { "  " + $0 } + [

@@ -1,4 +1,4 @@
-import DMDFiles
+package import DMDFiles
 import Foundation
 
 /// Images of one size.
@@ -47,6 +47,12 @@ public struct Images: Sendable, Equatable {
     ///
     /// Throws: if there are no images, or if they have other than 1 or 3 channels. Also if the file cannot be written.
     public func writePNG(to path: String, columns: Int = 10, cellSize: Int = 32) throws(DMDError) {
+        let bytes = try Self.png(sheet(columns: columns, cellSize: cellSize))
+        try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(bytes, to: path) }
+    }
+
+    /// The picture that ``writePNG(to:columns:cellSize:)`` writes.
+    package func sheet(columns: Int, cellSize: Int) throws(DMDError) -> Raster {
         guard count > 0, columns > 0 else {
             throw .argument("cannot draw \(count) images in \(columns) columns; both must be at least 1")
         }
@@ -54,11 +60,10 @@ public struct Images: Sendable, Equatable {
         let columns = min(columns, count)
         var grid = ImageGrid(columns: columns)
         grid.minimumCellSize = cellSize
-        let bytes = try Self.png(
+        return
             grid.draw(
                 values, labels: (0..<count).map { $0 / columns }, rows: (count + columns - 1) / columns, height: height,
-                width: width, channels: channels))
-        try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(bytes, to: path) }
+                width: width, channels: channels)
     }
 
     /// Makes a folder with a PNG file for each image, in its own size: `000000.png`, `000001.png` and so on.
@@ -71,11 +76,14 @@ public struct Images: Sendable, Equatable {
             try AtomicFile.replace(path) { folder throws(CheckpointError) in
                 try DurableFolder.create(folder)
                 for (number, bytes) in files.enumerated() {
-                    try AtomicFile.write(bytes, to: folder + String(format: "/%06d.png", number))
+                    try AtomicFile.write(bytes, to: folder + "/" + Self.fileName(number))
                 }
             }
         }
     }
+
+    /// The name of an image's file in a folder.
+    package static func fileName(_ number: Int) -> String { String(format: "%06d.png", number) }
 
     /// The bytes of a PNG file with the first image, in its own size.
     ///
@@ -95,7 +103,7 @@ public struct Images: Sendable, Equatable {
                 samples: values[number * size..<(number + 1) * size].map(UInt8.init(sampleOf:))))
     }
 
-    private func checkColours() throws(DMDError) {
+    package func checkColours() throws(DMDError) {
         guard channels == 1 || channels == 3 else {
             throw .argument("a picture has 1 or 3 channels; these images have \(channels)")
         }

@@ -28,6 +28,7 @@ struct NetworkFile {
     let decoder: PictureDecoder?
     /// Nil if the network makes images.
     let transform: ArrayTransform?
+    let legend: [String: String]
 
     /// Throws if the file cannot be read, or does not hold exactly the weights of the network that it describes.
     init(path: String) throws(DMDError) {
@@ -41,7 +42,7 @@ struct NetworkFile {
         studentSigmas = description.studentSigmas.map { sigmas in sigmas.map { Float($0) } }
         weights = try Self.weights(of: network, in: file)
         decoder = try description.autoencoder.map(PictureDecoder.init)
-        transform = description.transform
+        (transform, legend) = (description.transform, description.legend)
     }
 
     /// Reads the weights of a network. Throws if the file cannot be read, or does not hold exactly these weights.

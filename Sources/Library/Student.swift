@@ -16,6 +16,9 @@ public struct Student: Sendable {
     nonisolated(unsafe) private let weights: NetworkWeights
     nonisolated(unsafe) private let decoder: PictureDecoder?
     private let transform: ArrayTransform?
+    private var legend = SampleLegend()
+    /// The number of the noise from which its first image starts.
+    package var firstImage = 0
 
     /// Reads a student from a file that ``write(to:)`` or `dmd2 checkpoint export --role student` wrote.
     ///
@@ -26,6 +29,7 @@ public struct Student: Sendable {
             throw .file("\(path) does not hold a student; write one with dmd2 checkpoint export --role student")
         }
         self.init(file.network, sigmas: sigmas, file.weights, decoder: file.decoder, transform: file.transform)
+        legend = try SampleLegend(metadata: file.legend)
     }
 
     /// Creates the student of a description. Throws: if it describes no student, or if the autoencoder's file cannot be
@@ -35,6 +39,7 @@ public struct Student: Sendable {
         self.init(
             try Network(description.network), sigmas: sigmas.map { Float($0) }, weights,
             decoder: try description.autoencoder.map(PictureDecoder.init), transform: description.transform)
+        legend = try SampleLegend(metadata: description.legend)
     }
 
     /// Traps: if the noise levels do not make a sampler.
@@ -77,6 +82,14 @@ public struct Student: Sendable {
         try images(of: network.condition(captions: captions), seed: seed, progress: progress)
     }
 
+    /// The names of the classes of pictures, in the order of their labels; nil if they have only numbers.
+    public var classNames: [String]? { transform == nil ? legend.classes[SampleLegend.label] : nil }
+
+    /// The values in the files of the training pictures that -1 and 1 stand for; nil if the student has not learnt from such files.
+    public var levels: (black: Double, white: Double)? {
+        legend.levels.flatMap { $0.count == 2 ? ($0[0], $0[1]) : nil }
+    }
+
     /// The sizes of an example, if the student was trained on arrays; nil if it makes images.
     public var exampleSizes: [Int]? { transform?.sizes }
 
@@ -108,7 +121,7 @@ public struct Student: Sendable {
 
     /// Examples of an array or a table.
     public struct Events: Sendable, Equatable {
-        /// A row for each, in the units and the order of the data: the last dimension runs fastest.
+        /// A row for each, in the units and the order of the data: the last dimension runs fastest. Missing values are NaN.
         public let values: [[Double]]
         /// The rows whose conditions lie outside the range of the data. They look plausible, but nothing vouches for them.
         public let extrapolated: [Int]
@@ -119,14 +132,14 @@ public struct Student: Sendable {
     /// The same seed gives the same examples. After each batch, `progress` gets the number of examples so far.
     ///
     /// Throws: if the student makes images, or if there is no row. Also if a row has the wrong number of values, or one that is not
-    /// finite, is no class, or has a sign that the data do not have.
+    /// finite, is no class, or has a sign that the data do not have, or if a mask is neither 0 nor 1.
     public func events(
         conditions: [[Double]], seed: UInt64 = 0, progress: (Int) -> Void = { _ in }
     ) throws(DMDError) -> Events {
         guard let transform else {
             throw .argument("this student makes images; ask for images(labels:) or images(captions:)")
         }
-        let sigmaData = Float(network.configuration.sigmaData)
+        let (sigmaData, conditions) = (Float(network.configuration.sigmaData), try transform.usable(conditions))
         let condition = try transform.condition(conditions, seed: seed, sigmaData: sigmaData)
         if let refusal = network.configuration.refusal(of: condition) { throw .argument("conditions: \(refusal)") }
         let values = try images(of: condition, seed: seed, progress: progress).values
@@ -159,27 +172,29 @@ public struct Student: Sendable {
     /// conditions that cannot be used, or 2 for those outside the data. A student of pictures takes the label, and returns pixels.
     ///
     /// Throws: if the student reads captions, draws latents or is a U-Net other than `grid`, or if the file cannot be written.
-    public func writeONNX(to path: String) throws(DMDError) { try writeONNX(to: path, about: []) }
+    public func writeONNX(to path: String) throws(DMDError) { try Self.write(onnxFile(about: []), to: path) }
 
     /// Writes the student as one C file, which any C99 or C++ compiler turns into a generator.
     ///
     /// It needs only the math library. Its functions begin with the name of the file: `photons.c` has `photons_generate`.
     /// The comment at its top describes them. Throws: as ``writeONNX(to:)``.
-    public func writeC(to path: String) throws(DMDError) { try writeC(to: path, about: []) }
+    public func writeC(to path: String) throws(DMDError) { try Self.write(cFile(for: path, about: []), to: path) }
 
-    /// The same with lines for the comment at the top.
-    package func writeC(to path: String, about: [String]) throws(DMDError) {
-        let name = String(path.split(separator: "/").last ?? "")
-        let (graph, transform) = try graph(isFloat64: true)
-        let file = graph.cFile(named: name, about: about + transform.about, transform)
+    private static func write(_ file: [UInt8], to path: String) throws(DMDError) {
         try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
     }
 
-    /// ``writeONNX(to:)`` with lines for the model's description. If it `isNamed`, it has the data's names and axes.
-    package func writeONNX(
-        to path: String, about: [String], isNamed: Bool = false, for host: StudentGraph.SingleInput? = nil
-    )
-        throws(DMDError)
+    /// What ``writeC(to:)`` writes, with lines for the comment at the top.
+    package func cFile(for path: String, about: [String]) throws(DMDError) -> [UInt8] {
+        let name = String(path.split(separator: "/").last ?? "")
+        let (graph, transform) = try graph(isFloat64: true)
+        let metadata = legend.metadata.sorted(by: <).map { "\($0.key): \($0.value)" }
+        return graph.cFile(named: name, about: about + transform.about + legend.about + metadata, transform)
+    }
+
+    /// What ``writeONNX(to:)`` writes, with lines for the model's description. If it `isNamed`, it has the data's names and axes.
+    package func onnxFile(about: [String], isNamed: Bool = false, for host: StudentGraph.SingleInput? = nil)
+        throws(DMDError) -> [UInt8]
     {
         let (graph, transform) = try graph(for: host)
         // Pictures, and the arrays of some stored students, have no names.
@@ -189,8 +204,8 @@ public struct Student: Sendable {
                 values: [Field(name: "examples", sizes: transform.sizes)],
                 conditions: transform.fields?.conditions
                     ?? [Field(name: "conditions", sizes: [transform.conditionCount])].filter { $0.width > 0 })
-        let file = graph.onnxFile(about: about + transform.about, named: isNamed ? fields : nil)
-        try withFileErrors { () throws(CheckpointError) in try AtomicFile.write(file, to: path) }
+        return graph.onnxFile(
+            about: about + transform.about + legend.about, metadata: legend.metadata, named: isNamed ? fields : nil)
     }
 
     private func graph(isFloat64: Bool = false, for host: StudentGraph.SingleInput? = nil) throws(DMDError) -> (
@@ -198,7 +213,7 @@ public struct Student: Sendable {
     ) {
         let shape = network.configuration
         let drawsPixels = decoder == nil && !shape.readsCaptions && shape.numberCount == 0
-        let transform = transform ?? (drawsPixels ? ArrayTransform(picturesOf: shape) : nil)
+        let transform = transform ?? (drawsPixels ? ArrayTransform(picturesOf: shape).naming(classes: classNames) : nil)
         let graph = try Threads.compute {
             transform.flatMap {
                 StudentGraph(shape, weights, sigmas: sigmas, $0, isFloat64: isFloat64, for: host)
@@ -217,7 +232,8 @@ public struct Student: Sendable {
     ) throws(DMDError) -> Images {
         try Threads.compute {
             let sampler = StudentSampler(denoiser: network.denoiser, sigmas: sigmas)
-            return makeImages(network, condition, seed: seed, decoder, progress: progress) { condition, noise in
+            return makeImages(network, condition, seed: seed, first: firstImage, decoder, progress: progress) {
+                condition, noise in
                 sampler.sample(weights, condition: condition, noise: noise)
             }
         }.checked()
@@ -227,9 +243,10 @@ public struct Student: Sendable {
     ///
     /// The names and shapes of the weights are those of PyTorch. Throws: if the file cannot be written.
     public func write(to path: String) throws(DMDError) {
-        let description = NetworkDescription(
+        var description = NetworkDescription(
             network.configuration, studentSigmas: sigmas.map(Double.init), autoencoder: decoder?.name,
             transform: transform)
+        description.legend = legend.metadata
         _ = try withFileErrors { () throws(CheckpointError) in
             // Other programs look for this entry before they accept a file of PyTorch weights.
             try SafetensorsFile.replace(
@@ -240,12 +257,12 @@ public struct Student: Sendable {
 
 /// Makes images in batches, and turns each into pictures if there is a decoder. `progress` gets the number of images so far.
 func makeImages(
-    _ network: Network, _ condition: Condition, seed: UInt64, _ decoder: PictureDecoder?,
+    _ network: Network, _ condition: Condition, seed: UInt64, first: Int = 0, _ decoder: PictureDecoder?,
     progress: (Int) -> Void, sample: BatchedDrawing.Generator
 ) -> Images {
     let (denoiser, autoencoder) = (network.denoiser, decoder?.autoencoder ?? network.configuration.learntShades)
     var (values, shape) = ([Float](), denoiser.imageShape)
-    let drawing = BatchedDrawing(denoiser, seed: seed, purpose: .evaluationNoise, batch: 32)
+    let drawing = BatchedDrawing(denoiser, seed: seed, purpose: .evaluationNoise, batch: 32, first: first)
     drawing.forEachBatch(of: condition, sample) { range, images in
         let pictures = autoencoder?.decode(images) ?? images
         shape = (pictures.shape[1], pictures.shape[2], pictures.shape[3])

@@ -12,6 +12,8 @@ public struct Teacher: Sendable {
     // Read inside Threads.compute only, which runs one computation at a time.
     nonisolated(unsafe) let weights: NetworkWeights
     nonisolated(unsafe) let decoder: PictureDecoder?
+    /// The number of the noise from which its first image starts.
+    package var firstImage = 0
 
     /// Reads a teacher from a file that `dmd2 checkpoint export --role teacher` wrote, or from a folder with a
     /// `UNet2DModel` of diffusers. One in Hugging Face's cache may be given by its name.
@@ -94,7 +96,8 @@ public struct Teacher: Sendable {
         sampler.isWanted = isWanted
         return try Threads.compute {
             let denoiser = network.denoiser
-            return makeImages(network, condition, seed: seed, decoder, progress: progress) { condition, noise in
+            return makeImages(network, condition, seed: seed, first: firstImage, decoder, progress: progress) {
+                condition, noise in
                 sampler.sample(denoiser, weights, noise: noise(0), condition: condition)
             }
         }.checked()

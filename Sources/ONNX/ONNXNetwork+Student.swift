@@ -16,9 +16,11 @@ extension ONNXNetwork {
     }
 
     /// The network with other weights inside its sampler, as an ONNX model whose output is `examples`. `baseline` reads the
-    /// numbers of all conditions.
+    /// numbers of all conditions. `holeFlags` has a place among these for each known value of the mask, which counts as 0 where that
+    /// flag is set. Examples are NaN in the `missing` entries, and where the mask is neither 0 nor 1.
     package func studentFile(
-        _ weights: NetworkWeights, _ form: StudentForm, baseline: SparseMap?, further: [GraphPort] = [], about: String
+        _ weights: NetworkWeights, _ form: StudentForm, baseline: SparseMap?, further: [GraphPort] = [],
+        holeFlags: [Int]? = nil, missing: [Int] = [], about: String, metadata: [String: String] = [:]
     )
         -> [UInt8]
     {
@@ -54,20 +56,33 @@ extension ONNXNetwork {
         }
         let timeSizes = add(
             "Concat", [add("Shape", ["noise"], ["end": 1]), constant(StoredArray(time.sizes))], ["axis": 0])
+        let ports = Array(student.inputs.dropFirst(calls.count))
+        var given = ports.map(\.name)
         func joinedConditions() -> String {
-            let flat = student.inputs.dropFirst(calls.count).map {
-                add("Cast", [add("Flatten", [$0.name])], ["to": NumberType.float32.rawValue])
-            }
+            let flat = given.map { add("Cast", [add("Flatten", [$0])], ["to": NumberType.float32.rawValue]) }
             return add("Concat", flat, ["axis": 1])
         }
+        func numbers(at places: [Int], sizes: [Int]) -> String {
+            add("Gather", [joinedConditions(), constant(StoredArray(places, .int64, sizes: sizes))], ["axis": 1])
+        }
+        func equal(_ numbers: String, _ number: Float) -> String {
+            add("Equal", [numbers, constant(StoredArray(number))])
+        }
+        if let holeFlags,
+            let port = ports.map(\.width).consecutiveRanges.firstIndex(where: { $0 == form.mask?.known?.places })
+        {
+            let zero = add("Cast", [constant(StoredArray(0))], ["to": ports[port].type.rawValue])
+            given[port] = add("Where", [equal(numbers(at: holeFlags, sizes: ports[port].sizes), 1), zero, given[port]])
+            if port < conditions.count { shared[conditions[port].name] = given[port] }
+        }
         func entries(_ source: EntryMask.Source) -> String {
-            let places = StoredArray((0..<noisy.width).map(source.place), .int64, sizes: noisy.sizes)
-            return add("Gather", [joinedConditions(), constant(places)], ["axis": 1])
+            numbers(at: (0..<noisy.width).map(source.place), sizes: noisy.sizes)
         }
         let mask = form.mask.map {
-            (
-                isDrawn: add("Cast", [entries($0.flags)], ["to": NumberType.bool.rawValue]),
-                known: $0.known.map(entries) ?? constant(StoredArray(0))
+            let (flags, known) = (entries($0.flags), $0.known.map(entries) ?? constant(StoredArray(0)))
+            return (
+                isDrawn: equal(flags, 1),
+                known: add("Where", [equal(flags, 0), known, constant(StoredArray(Float.nan))])
             )
         }
         let guess = baseline.map { map in
@@ -104,14 +119,19 @@ extension ONNXNetwork {
         }
         func clipped(_ number: Int, _ y: String) -> String {
             let ends = [calls[number].least, calls[number].most].map { constant(StoredArray($0)) }
-            let name = number + 1 == calls.count ? "examples" : nil
+            let name = number + 1 == calls.count && missing.isEmpty ? "examples" : nil
             guard let mask else { return add("Clip", [y] + ends, as: name) }
             return add("Where", [mask.isDrawn, add("Clip", [y] + ends), mask.known], as: name)
         }
-        _ = form.written(
+        let made = form.written(
             start: start, baseline: guess, times: { add("Mul", [$1, constant(StoredArray($0))]) },
             plus: { add("Add", [$0, $1]) }, noise: { student.inputs[$0].name }, network: network, clipped: clipped)
-        return student.file(about: about)
+        if let made, !missing.isEmpty {
+            var gaps = [Float](repeating: 0, count: noisy.width)
+            for entry in missing { gaps[entry] = .nan }
+            add("Add", [made, constant(StoredArray(gaps, .float32, sizes: noisy.sizes))], as: "examples")
+        }
+        return student.file(about: about, metadata: metadata)
     }
 }
 

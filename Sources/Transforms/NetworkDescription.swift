@@ -13,6 +13,8 @@ package struct NetworkDescription: Equatable {
     package let autoencoder: String?
     /// Turns the network's numbers into those of the data. JSON under the key `transform`; nil for images.
     package var transform: ArrayTransform?
+    /// What the numbers of a sample mean, as JSON under the keys `classes`, `levels` and `units`.
+    package var legend: [String: String] = [:]
 
     package init(
         _ network: NetworkConfiguration, studentSigmas: [Double]? = nil, autoencoder: String? = nil,
@@ -28,7 +30,8 @@ package struct NetworkDescription: Equatable {
 
     /// The description as free text of a safetensors file.
     package var metadata: [String: String] {
-        var metadata = [SafetensorsFile.networkKey: network.json]
+        var metadata = legend
+        metadata[SafetensorsFile.networkKey] = network.json
         metadata[Self.sigmasKey] = studentSigmas.map(JSONEncoder.sorted().text)
         metadata[Self.autoencoderKey] = autoencoder
         metadata[Self.transformKey] = transform?.json
@@ -70,8 +73,8 @@ package struct NetworkDescription: Equatable {
         }
         self.init(
             network, studentSigmas: sigmas, autoencoder: file.metadata[Self.autoencoderKey], transform: transform)
+        legend = file.metadata.filter { ["classes", "levels", "units"].contains($0.key) }
     }
-
 }
 
 /// The configuration of a run as a file of weights has it: a line `section.key: value` for each key.

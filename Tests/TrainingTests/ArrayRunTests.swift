@@ -94,7 +94,7 @@ struct ArrayRunTests {
         let configuration = try settings(path, in: runs[0].folder, backbone)
         let export = try student(of: runs[0], configuration)
         let sampler = try RunSampler(export, configuration: configuration)
-        let samples = try SampledArrays(sampler, configuration: configuration, count: 300, seed: 5)
+        let samples = try SampledArrays(sampler, configuration: configuration, count: SampleCount(300), seed: 5)
         try samples.write(to: data.folder + "/made.h5")
         let made = try ArrayData(path: data.folder + "/made.h5", values: ["events"], conditions: ["energies"])
         #expect(made.values[0].sizes == [300, 2, 3])
@@ -102,12 +102,15 @@ struct ArrayRunTests {
         let (values, conditions) = (rows.flatMap(\.values), rows.map(\.conditions))
         #expect(conditions.allSatisfy { (1...50).contains($0[0]) } && values.allSatisfy { $0 >= 0 && $0.isFinite })
 
-        let chosen = try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [[7]], seed: 5)
+        let chosen = try SampledArrays(
+            sampler, configuration: configuration, count: SampleCount(3), conditions: ConditionRows([[7]]), seed: 5)
         try chosen.write(to: data.folder + "/chosen.h5")
         let sevens = try ArrayData(path: data.folder + "/chosen.h5", values: ["events"], conditions: ["energies"])
         #expect(try sevens.rows(0..<3).map(\.conditions) == [[7], [7], [7]])
         #expect(throws: DMDError.self) {
-            try SampledArrays(sampler, configuration: configuration, count: 3, conditions: [[7, 8]], seed: 5)
+            try SampledArrays(
+                sampler, configuration: configuration, count: SampleCount(3), conditions: ConditionRows([[7, 8]]),
+                seed: 5)
         }
 
         // The exported file alone makes the same examples.
@@ -157,7 +160,7 @@ struct ArrayRunTests {
         _ = try runAllStages(configuration)
         let samples = try SampledArrays(
             RunSampler(student(of: run, configuration), configuration: configuration), configuration: configuration,
-            count: 50, seed: 5)
+            count: SampleCount(50), seed: 5)
         try samples.write(to: data.folder + "/made.h5")
         let made = try ArrayData(path: data.folder + "/made.h5", values: ["showers"], conditions: ["incident_energies"])
         #expect(made.values[0].sizes == [50, 24] && made.conditions[0].sizes == [50, 1])
@@ -184,11 +187,10 @@ struct ArrayRunTests {
         let checkpoint = try #require(
             try run.layout.checkpoints(of: "teacher").newestVerified(settingAside: false).found)
         let teacher = try WeightsExport(checkpoint, role: .teacher, values: nil, configuration: configuration)
+        let sampler = try RunSampler(teacher, configuration: configuration)
         let samples = try SampledArrays(
-            RunSampler(teacher, configuration: configuration), configuration: configuration, count: 20,
-            conditions: [[5000]],
-            seed: 5)
-        #expect(samples.networkCalls == 2 * configuration.evaluate.teacherHeunSteps - 1)
+            sampler, configuration: configuration, count: SampleCount(20), conditions: ConditionRows([[5000]]), seed: 5)
+        #expect(sampler.networkCalls == 2 * configuration.evaluate.teacherHeunSteps - 1)
         try samples.write(to: data.folder + "/made.h5")
         let made = try ArrayData(path: data.folder + "/made.h5", values: ["showers"], conditions: ["incident_energies"])
         // In the data, the detector sees 0.96 of the energy, give or take 0.03. That needs no training.

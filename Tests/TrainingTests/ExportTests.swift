@@ -115,21 +115,23 @@ struct ExportTests {
             var configuration = configuration
             configuration.evaluate.batch = batch
             return try SampledImages(
-                RunSampler(export, configuration: configuration), configuration: configuration, labels: labels,
+                RunSampler(export, configuration: configuration), configuration: configuration,
+                count: SampleCount(labels.count), labels: labels,
                 seed: seed)
         }
         let labels = [7, 2, 7, 2, 7]
         let whole = try samples(labels, seed: 5, batch: 5)
         // Batches of other sizes go other ways through convolutions, which round differently.
         let parts = try samples(labels, seed: 5, batch: 2)
-        #expect(zip(whole.images.elements, parts.images.elements).allSatisfy { abs($0 - $1) < 1e-4 })
-        #expect(try samples(labels, seed: 6, batch: 5).images.elements != whole.images.elements)
-        #expect(try samples([2, 7, 7, 2, 7], seed: 5, batch: 5).images.elements != whole.images.elements)
+        #expect(try zip(whole[0..<5].values, parts[0..<5].values).allSatisfy { abs($0 - $1) < 1e-4 })
+        #expect(try samples(labels, seed: 6, batch: 5)[0..<5].values != whole[0..<5].values)
+        #expect(try samples([2, 7, 7, 2, 7], seed: 5, batch: 5)[0..<5].values != whole[0..<5].values)
         // The file alone is enough for the library, which draws them in a batch of five too.
         let student = try Student(contentsOf: temporary.folder + "/student.safetensors")
-        #expect(try student.images(labels: labels, seed: 5).values == whole.images.elements)
+        #expect(try student.images(labels: labels, seed: 5).values == whole[0..<5].values)
         // Two labels, at most three images of one; cells of 8x8 pixels are drawn 32 wide, two pixels apart.
-        #expect(whole.picture.width == 3 * 34 + 2 && whole.picture.height == 2 * 34 + 2)
+        let picture = try whole.picture()
+        #expect(picture.width == 3 * 34 + 2 && picture.height == 2 * 34 + 2)
 
         let path = temporary.folder + "/samples.safetensors"
         try whole.writeTensors(to: path)
@@ -144,9 +146,11 @@ struct ExportTests {
         _ = try runAllStages(configuration)
         let export = try Self.export(.student, of: configuration, to: temporary.folder + "/student.safetensors")
         let samples = try SampledImages(
-            RunSampler(export, configuration: configuration), configuration: configuration, labels: Array(0..<9),
+            RunSampler(export, configuration: configuration), configuration: configuration, count: SampleCount(9),
+            labels: Array(0..<9),
             seed: 5)
-        #expect(samples.picture.width == 3 * 34 + 2 && samples.picture.height == 3 * 34 + 2)
+        let picture = try samples.picture()
+        #expect(picture.width == 3 * 34 + 2 && picture.height == 3 * 34 + 2)
     }
 
     @Test("A teacher that was exported and given to another run distils to the same bits, without a teacher stage")

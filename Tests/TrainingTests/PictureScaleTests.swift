@@ -1,7 +1,6 @@
 import DMDApplications
 import DMDDatasets
 import DMDDiffusion
-import DMDFiles
 import DMDModels
 import DMDRuns
 import DMDTensors
@@ -9,6 +8,8 @@ import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
 import Testing
+
+@testable import DMDFiles
 
 /// Runs whose data are pictures of a camera with 12 bits, in TIFF files.
 struct PictureScaleTests {
@@ -44,16 +45,21 @@ struct PictureScaleTests {
         let checkpoint = try #require(try store.newestVerified(settingAside: false).found)
         let export = try WeightsExport(checkpoint, role: .student, values: nil, configuration: configuration)
         let samples = try SampledImages(
-            RunSampler(export, configuration: configuration), configuration: configuration, labels: [0, 0], seed: 1)
-        #expect(samples.picture.channels == 1)
+            RunSampler(export, configuration: configuration), configuration: configuration, count: SampleCount(2),
+            labels: [0], seed: 1)
+        #expect(try samples.picture().channels == 1)
         let path = run.folder + "/samples.tif"
         try samples.writeTIFF(to: path)
         let file = try TIFFFile([UInt8](Data(contentsOf: URL(filePath: path))))
         let pages = try file.pages()
         #expect(pages.count == 2)
         guard case .words(let numbers, _) = try file.picture(pages[1]).samples else { throw CancellationError() }
-        let expected = samples.images.elements[64...].map { UInt16((min(max($0 + 1, 0), 2) / 2 * 4095).rounded()) }
+        let expected = try samples[1..<2].values.map { UInt16((min(max($0 + 1, 0), 2) / 2 * 4095).rounded()) }
         #expect(zip(numbers, expected).allSatisfy { abs(Int($0) - Int($1)) <= 1 })
+        try samples.writePictures(toFolder: run.folder + "/made")
+        let png = try PNGFile.picture([UInt8](Data(contentsOf: URL(filePath: run.folder + "/made/000001.png"))))
+        #expect(png.samples == .words(numbers, most: 65_535))
+        #expect(export.metadata["levels"] == "[0,4095]")
     }
 
     @Test("A run of an earlier version keeps its scale: all numbers that 16 bits can hold")

@@ -72,8 +72,9 @@ private struct FileRun {
     func samples(_ name: String, count: Int = 300, conditions: [String]? = nil) throws -> ArrayData {
         let sampler = try RunSampler(export(), configuration: configuration)
         try SampledArrays(
-            sampler, configuration: configuration, count: count,
-            conditions: conditions.map { [try PlainArrayKind(configuration).conditions(typed: $0)] }, seed: 1
+            sampler, configuration: configuration, count: SampleCount(count),
+            conditions: conditions.map { ConditionRows([try PlainArrayKind(configuration).conditions(typed: $0)]) },
+            seed: 1
         ).write(
             to: path(name))
         return try ArrayData(
@@ -107,7 +108,7 @@ struct TableRunTests {
             .dropFirst()
         #expect(rows.allSatisfy { $0.wholeMatch(of: /[1-9]\d?\.[1-9]\d?\.202\d,\d*,town \d+/) != nil })
 
-        // The student has hardly learnt. Its calibration, which is made again without the cache, gives it the right ages.
+        // The student has hardly learnt. Its calibration, which the run keeps, gives it the right ages.
         let kept = try run.export().description.transform
         try FileManager.default.removeItem(atPath: run.layout.cache)
         #expect(try run.export().description.transform == kept && run.export(.teacher).description.transform != kept)
@@ -156,7 +157,7 @@ struct TableRunTests {
         try TableFile([TableFile.Column(Field(name: "day")) { $0.map { Double($0 + 1) } }], count: 25).write(
             to: run.path("days.npz"))
         for name in ["days.csv", "days.npz"] {
-            #expect(try kind.conditions(inFile: run.path(name)).map { days.sorted()[Int($0[0])] } == days)
+            #expect(try kind.conditions(inFile: run.path(name)).rows(0..<25).map { days.sorted()[Int($0[0])] } == days)
         }
         #expect(try kind.conditions(typed: ["03"]).map { days.sorted()[Int($0)] } == ["3"])
         #expect { try kind.conditions(typed: ["0"]) } throws: { "\($0)".contains("0 is not a class") }
@@ -181,6 +182,14 @@ struct TableRunTests {
         let made = try run.samples("made.nc", count: 5)
         #expect(made.valueFields[0].mask == (0..<14).map { 16 * $0..<16 * $0 + 2 })
         #expect(try made.rows(0..<5).allSatisfy { $0.values.allSatisfy((0...8).contains) })
+        let export = try run.export()
+        let student = try Student(export.description, export.network(Denoiser(run.configuration.network).layout))
+        try student.writeC(to: run.path("sea.c"))
+        let compiled = try CompiledStudent(run.path("sea.c")).generate([Double](), seed: 1, number: 0, count: 224)
+        #expect(compiled.status == 0)
+        for map in [compiled.values, try student.events(conditions: [[]]).values[0]] {
+            #expect(map.map(\.isNaN) == (0..<224).map { $0 % 16 < 2 })
+        }
         #expect(
             ["data", "teacher", "student"].allSatisfy { FileManager.default.fileExists(atPath: run.layout.samples($0)) }
         )
@@ -314,7 +323,8 @@ struct TableRunTests {
         var huge = run.configuration
         huge.teacher.weights = path
         #expect {
-            try SampledArrays(RunSampler(givenTeacherOf: huge), configuration: huge, count: 5, seed: 1)
+            try SampledArrays(RunSampler(givenTeacherOf: huge), configuration: huge, count: SampleCount(5), seed: 1)
+                .write(to: run.path("huge.csv"))
         } throws: {
             "\($0)".hasPrefix("number 0 of the teacher's example 0 is not finite")
         }

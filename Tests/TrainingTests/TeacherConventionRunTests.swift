@@ -85,15 +85,25 @@ struct TeacherConventionRunTests {
         let conditions: [Double] = [1, 0.5, 0, 1] + [0, 0, 1, 1, 1, 1, 1] + [-7.5, 0.125, 0, 0, 0, 0, 0]
         let (table, program) = (files.folder + "/samples.npz", files.folder + "/gaps.c")
         try SampledArrays(
-            RunSampler(export, configuration: recorded), configuration: recorded, count: 2, conditions: [conditions],
+            RunSampler(export, configuration: recorded), configuration: recorded, count: SampleCount(2),
+            conditions: ConditionRows([conditions]),
             seed: 3
         ).write(to: table)
         let drawn = try ArrayData(path: table, values: ["x"], conditions: []).rows([0])[0].values
         #expect(drawn[..<2] == [-7.5, 0.125] && drawn[2...].allSatisfy { abs($0 - 100) < 2 })
-        try Student(export.description, export.network(Denoiser(recorded.network).layout)).writeC(to: program)
+        let student = try Student(export.description, export.network(Denoiser(recorded.network).layout))
+        try student.writeC(to: program)
         let compiled = try CompiledStudent(program).generate(conditions, seed: 3, number: 0, count: 7).values
         // The table has float32.
         #expect(zip(compiled, drawn).allSatisfy { abs($0 - $1) < 1e-3 })
+
+        // What stands in the holes is not read, and a mask is 0 or 1.
+        var (filled, soft) = (conditions, conditions)
+        (filled[13], filled[14], soft[6]) = (100, .nan, 0.5)
+        #expect(try student.events(conditions: [filled]) == student.events(conditions: [conditions]))
+        #expect(try CompiledStudent(program).generate(filled, seed: 3, number: 0, count: 7).values == compiled)
+        #expect { try student.events(conditions: [soft]) } throws: { "\($0)".contains("the mask gaps[2] is 0.5") }
+        #expect(try CompiledStudent(program).generate(soft, seed: 3, number: 0, count: 7).status == 1)
     }
 
     @Test("Given samples are the teacher's row, each beside the example with its conditions")

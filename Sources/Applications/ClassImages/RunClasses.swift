@@ -37,7 +37,7 @@ extension PictureKind {
             [UInt8](JSONEncoder().encode(names)), to: RunFolderLayout(configuration.run.folder).classes)
     }
 
-    private var recordedClasses: [String]? {
+    var recordedClasses: [String]? {
         FileManager.default.contents(atPath: RunFolderLayout(configuration.run.folder).classes).flatMap {
             try? JSONDecoder().decode([String].self, from: $0)
         }

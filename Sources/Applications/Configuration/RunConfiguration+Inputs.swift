@@ -1,10 +1,7 @@
-import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDPublished
-import DMDRuns
 import DMDTraining
-import Foundation
 
 extension RunConfiguration {
     /// The files that the run reads, by their keys.
@@ -23,10 +20,6 @@ extension RunConfiguration {
 
     /// Throws a `CommandFailure` if a result would replace a file that the run reads.
     package func checkIsNoInput(_ output: String) throws {
-        func place(_ path: String) -> String { URL(fileURLWithPath: path).resolvingSymlinksInPath().path }
-        guard FileManager.default.fileExists(atPath: output),
-            let input = inputs.first(where: { !$0.path.isEmpty && place($0.path) == place(output) })
-        else { return }
-        throw CommandFailure(.usage, "\(output) would replace the run's \(input.key); choose another name")
+        try OutputPath(output).checkReplacesNone(of: inputs.map { ("the run's \($0.key)", $0.path) })
     }
 }

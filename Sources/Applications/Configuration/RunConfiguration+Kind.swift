@@ -20,5 +20,7 @@ extension StageFactory {
 
 extension RunConfiguration {
     /// This run as a `Worker` gets it.
-    package var job: Job { Job(kind, yaml: yaml, canonicalText: canonicalText) { try recordNetwork() } }
+    package var job: Job {
+        Job(kind, yaml: yaml, canonicalText: canonicalText, parts: parts(of:)) { try recordNetwork() }
+    }
 }

@@ -1,3 +1,4 @@
+import DMDArrays
 import DMDDiffusion
 package import DMDFiles
 package import DMDLibrary
@@ -6,6 +7,7 @@ package import DMDPublished
 import DMDRuns
 import DMDTensors
 package import DMDTraining
+import DMDTransforms
 
 /// Inputs of an exported network and its results, in float32. They are a test for another implementation.
 package struct ExportExample {
@@ -87,6 +89,15 @@ extension ExportExample {
         tensors = [("conditions", matrix(conditions))] + noise + [("examples", matrix(examples))]
     }
 
+}
+
+extension WeightsExport {
+    /// Conditions of the data for an ``ExportExample``; nil for pictures.
+    package func exampleConditions(count: Int, _ configuration: RunConfiguration) throws -> [[Double]]? {
+        try description.transform.map {
+            try PlainArrayKind(configuration).conditionsOfData($0, neededFor: "--example")(0..<count)
+        }
+    }
 }
 
 /// Changes images from `[N, H, W, C]` to `[N, C, H, W]`, the order in files for other programs.

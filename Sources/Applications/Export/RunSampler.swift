@@ -12,7 +12,7 @@ package struct RunSampler {
     let metadata: [String: String]
     /// That of these weights; nil for the run's.
     private(set) var transform: ArrayTransform?
-    private let drawing: (_ seed: UInt64) -> BatchedDrawing
+    private let denoiser: Denoiser
     private let generate: BatchedDrawing.Generator
 
     /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network.
@@ -34,8 +34,7 @@ package struct RunSampler {
         _ role: ExportedRole, _ denoiser: Denoiser, _ weights: NetworkWeights, _ metadata: [String: String],
         _ configuration: RunConfiguration
     ) {
-        self.metadata = metadata
-        drawing = { BatchedDrawing(denoiser, seed: $0, purpose: .evaluationNoise, batch: configuration.evaluate.batch) }
+        (self.metadata, self.denoiser) = (metadata, denoiser)
         let precision = configuration.precision.onThisProcessor
         if role == .teacher {
             let (sampler, weights) = (configuration.teacherSampler, weights.copied(precision: precision.teacher))
@@ -50,16 +49,15 @@ package struct RunSampler {
         }
     }
 
-    /// Passes the examples of a condition to `use`, a batch at a time. Example i starts from noise number i of the seed.
+    /// The examples of a condition, which have the numbers from `first` on. Example i starts from noise number i of the seed.
     ///
     /// Throws: if one is not finite.
-    func forEachBatch(
-        of condition: Condition, seed: UInt64, use: (_ range: Range<Int>, _ examples: Tensor) throws -> Void
-    ) throws {
-        try drawing(seed).forEachBatch(of: condition, generate) { range, examples in
-            try NotFinite.check(
-                examples.elements, count: range.count, first: range.lowerBound, of: metadata["role"] ?? "network")
-            try use(range, examples)
-        }
+    func examples(of condition: Condition, first: Int, seed: UInt64) throws -> Tensor {
+        let examples = BatchedDrawing(
+            denoiser, seed: seed, purpose: .evaluationNoise, batch: condition.count, first: first
+        )
+        .images(0..<condition.count, of: condition, generate)
+        try NotFinite.check(examples.elements, count: condition.count, first: first, of: metadata["role"] ?? "network")
+        return examples
     }
 }

@@ -1,6 +1,7 @@
 import DMDArrays
 import DMDDiffusion
 package import DMDFiles
+import DMDLibrary
 import DMDModels
 import DMDRuns
 package import DMDTensors
@@ -35,7 +36,7 @@ package struct WeightsExport: Sendable {
     /// `mismatch` if the checkpoint has no such network.
     package init(
         _ checkpoint: Checkpoint, role: ExportedRole, values: ExportedValues?, configuration: RunConfiguration
-    ) throws(CheckpointError) {
+    ) throws {
         let manifest = checkpoint.manifest
         func names(_ values: ExportedValues) -> [(stored: String, name: String)] {
             StageState.names(in: manifest, role: role.rawValue, values)
@@ -45,8 +46,8 @@ package struct WeightsExport: Sendable {
             values ?? (role == .student ? configuration.evaluate.student : names(.average).isEmpty ? .raw : .average)
         let found = names(self.values)
         guard !found.isEmpty else {
-            if !names(.raw).isEmpty { throw .noAverage(path: checkpoint.folder, network: role.rawValue) }
-            throw .mismatch(path: checkpoint.folder, reason: "it has no weights of a \(role)")
+            if !names(.raw).isEmpty { throw CheckpointError.noAverage(path: checkpoint.folder, network: role.rawValue) }
+            throw CheckpointError.mismatch(path: checkpoint.folder, reason: "it has no weights of a \(role)")
         }
         (reader, folder) = (try CheckpointReader(checkpoint), checkpoint.folder)
         tensors = found.map { ($0.name, manifest.tensors[$0.stored]?.shape ?? []) }
@@ -71,8 +72,9 @@ package struct WeightsExport: Sendable {
         ]) { $1 }
         if role == .student, let transform = description.transform, transform.table != nil {
             let student = try network(Denoiser(configuration.network).layout)
-            description.transform = PlainArrayKind(configuration).calibrated(transform, for: student)
+            description.transform = try PlainArrayKind(configuration).calibrated(transform, for: student)
         }
+        description.legend = try configuration.legend(description.transform).metadata
         metadata.merge(description.metadata) { $1 }
     }
 

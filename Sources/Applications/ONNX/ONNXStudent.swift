@@ -1,4 +1,3 @@
-import DMDArrays
 import DMDDiffusion
 package import DMDFiles
 import DMDModels
@@ -25,26 +24,29 @@ package struct ONNXStudent {
 
     /// The trained parameters under the user's names.
     package func writeWeights(to path: String, inHalfPrecision: Bool) throws -> FileFingerprint {
-        let metadata = export.origin.merging(sampler.metadata) { $1 }
+        let metadata = export.origin.merging(sampler.metadata) { $1 }.merging(export.description.legend) { $1 }
         return try SafetensorsFile.replace(
             path, by: network.layout.entries.enumerated().map { ($1.nameInGraph, weights[$0]) }, metadata: metadata,
             as: inHalfPrecision ? .float16 : .float32)
     }
 
     package func writeModel(to path: String) throws -> FileFingerprint {
+        let transform = export.description.transform
         let file = network.studentFile(
             weights, sampler.form, baseline: configuration.network.baselineMap,
-            further: configuration.network.maskInputs, about: configuration.origin(of: export))
+            further: configuration.network.maskInputs, holeFlags: transform?.holeFlags,
+            missing: transform?.missingPlaces ?? [],
+            about: configuration.origin(of: export), metadata: export.description.legend)
         try AtomicFile.write(file, to: path)
         return FileFingerprint(byteCount: file.count, sha256: file.withUnsafeBytes(SHA256Hasher.hash))
     }
 
     /// Inputs of that model and the `examples` that we make of them, all in float32.
     package func writeExample(to path: String) throws {
-        let (count, arrays) = (network.fixedBatch ?? 8, configuration.kind as? any ArrayKind)
+        let count = network.fixedBatch ?? 8
         let labels = (0..<count).map { $0 % configuration.network.classes }
         let numbers =
-            try arrays?.someConditions(count: count).map { $0.map { Float($0) } }
+            try export.exampleConditions(count: count, configuration)?.map { $0.map { Float($0) } }
             ?? labels.map { label in network.conditions.map { _ in Float(label) } }
         let (denoiser, calls) = (Denoiser(configuration.network), sampler.form.calls)
         let noises = calls.indices.map {
@@ -57,6 +59,9 @@ package struct ONNXStudent {
         let last = calls[calls.count - 1]
         let clipped = Tensor(drawn.elements.map { min(max($0, last.least), last.most) }, drawn.shape)
         let (examples, ports) = (denoiser.completed(Variable(clipped), condition).value, network.conditions + further)
+        for place in export.description.transform?.missingPlaces ?? [] {
+            for row in 0..<count { examples.buffer[row * network.noisy.width + place] = .nan }
+        }
         func shaped(_ x: Tensor) -> Tensor { channelsFirst(x).reshaped(Shape([count] + network.noisy.sizes)) }
         let conditions = zip(ports, ports.map(\.width).consecutiveRanges).map { port, places in
             Tensor(numbers.flatMap { $0[places] }, Shape([count] + port.sizes))

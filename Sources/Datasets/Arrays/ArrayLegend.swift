@@ -7,7 +7,7 @@ package struct ArrayLegend: Sendable, Equatable, Codable {
         var unit: String?
     }
 
-    let unit: String?
+    package let unit: String?
     /// The axes of an example; empty if the file does not name them.
     let axes: [Axis]
 

@@ -1,13 +1,22 @@
-import DMDFiles
+package import DMDFiles
+
+extension Field {
+    /// What its numbers count, if they are times.
+    package var unitOfTimes: String? { time.map { $0.isDate ? "seconds since 1970-01-01" : "seconds" } }
+}
 
 extension TableFile {
+    static func netCDFName(_ name: String) -> String {
+        name.onOneLine.replacing("/", with: "_").replacing(/^[^\w]|\s$|^$/, with: "_")
+    }
+
     /// Writes NetCDF's classic format with offsets of 64 bits, which all its readers know. Each example is a record.
     ///
     /// Source: NetCDF Classic Format Specification.
-    func writeNetCDF(_ write: ([UInt8]) -> Void) {
-        var header = NetCDFHeader(taken: columns.map(\.field.name))
+    func writeNetCDF(names: [String], _ write: ([UInt8]) throws -> Void) throws {
+        var header = NetCDFHeader(taken: names)
         var stored: [(width: Int, bytes: (Double) -> [UInt8])] = []
-        for column in columns {
+        for (column, name) in zip(columns, names) {
             let (field, legend) = (column.field, legends[column.field.name])
             let sizes = field.sizes == [1] ? [] : field.sizes
             var dimensions = [0]
@@ -17,22 +26,22 @@ extension TableFile {
             }
             guard let words = field.words?.map({ Array($0.utf8) }) else {
                 let type = NetCDFType(column.kind)
-                let unit = field.time.map { $0.isDate ? "seconds since 1970-01-01" : "seconds" } ?? legend?.unit
-                header.add(field.name, type, dimensions, attributes: unit.map { [("units", $0)] } ?? [])
+                let unit = field.unitOfTimes ?? legend?.unit
+                header.add(name, type, dimensions, attributes: unit.map { [("units", $0)] } ?? [])
                 stored.append((field.width, type.bytes))
                 continue
             }
             // So no part of a record needs padding.
             let length = (words.map(\.count).max() ?? 0) / 4 * 4 + 4
             dimensions.append(header.dimension(.init(name: field.name + "_length"), size: length))
-            header.add(field.name, .char, dimensions, attributes: [("_Encoding", "utf-8")])
+            header.add(name, .char, dimensions, attributes: [("_Encoding", "utf-8")])
             stored.append((field.width, { words[Int($0)] + repeatElement(0, count: length - words[Int($0)].count) }))
         }
-        write(header.bytes(recordCount: count))
-        for batch in (0..<count).batches(ofRowsOf: columns.map(\.field).width) {
-            let numbers = columns.map { $0.numbers(batch) }
+        try write(header.bytes(recordCount: count))
+        for batch in batches {
+            let numbers = try columns.map { try $0.numbers(batch) }
             for row in 0..<batch.count {
-                write(zip(stored, numbers).flatMap { $1[(row * $0.width)...].prefix($0.width).flatMap($0.bytes) })
+                try write(zip(stored, numbers).flatMap { $1[(row * $0.width)...].prefix($0.width).flatMap($0.bytes) })
             }
         }
     }
@@ -68,18 +77,17 @@ private struct NetCDFHeader {
     private var dimensions: [(name: String, axis: ArrayLegend.Axis?, size: Int)] = []
     private var coordinates: [Variable] = [], records: [Variable] = []
     private var coordinateBytes: [UInt8] = []
-    private var taken: Set<String> = []
-    private var names: [String: String] = [:]
+    private var taken: Set<String>
 
     /// `taken` are the names of the variables in the records, which come before those of dimensions.
     init(taken: [String]) {
-        for name in taken { names[name] = unique(name) }
+        self.taken = Set(taken)
         dimensions = [(unique("example"), nil, 0)]
     }
 
     /// A name that NetCDF allows, and that nothing else has.
     private mutating func unique(_ wanted: String) -> String {
-        var name = wanted.onOneLine.replacing("/", with: "_").replacing(/^[^\w]|\s$|^$/, with: "_")
+        var name = TableFile.netCDFName(wanted)
         while !taken.insert(name).inserted { name += "_" }
         return name
     }
@@ -98,7 +106,7 @@ private struct NetCDFHeader {
     }
 
     mutating func add(_ name: String, _ type: NetCDFType, _ dimensions: [Int], attributes: [(String, String)]) {
-        records.append(Variable(name: names[name] ?? name, type: type, dimensions: dimensions, attributes: attributes))
+        records.append(Variable(name: name, type: type, dimensions: dimensions, attributes: attributes))
     }
 
     func bytes(recordCount: Int) -> [UInt8] {

@@ -2,16 +2,17 @@ import CDMDZlib
 package import DMDFiles
 import Foundation
 
-/// Examples that are written to a file: a table of text, or a file of NumPy, NetCDF or HDF5.
+/// Examples that are written to a file: a table of text, or a file of NumPy, NetCDF or HDF5. It asks all columns for the same few
+/// rows, and then for the next, so they need never be in memory together.
 package struct TableFile {
     /// A field, and its numbers in some of the rows, one row after the other.
     package struct Column {
         let field: Field
         /// True if NaN stands for empty cells.
         let hasGaps: Bool
-        let numbers: (Range<Int>) -> [Double]
+        let numbers: (Range<Int>) throws -> [Double]
 
-        package init(_ field: Field, hasGaps: Bool = false, numbers: @escaping (Range<Int>) -> [Double]) {
+        package init(_ field: Field, hasGaps: Bool = false, numbers: @escaping (Range<Int>) throws -> [Double]) {
             (self.field, self.hasGaps, self.numbers) = (field, hasGaps, numbers)
         }
 
@@ -21,15 +22,8 @@ package struct TableFile {
                 ? .float64 : [.float16: .float32, .float80: .float64][field.kind] ?? field.kind
         }
 
-        /// The same with its times as texts, for the formats that have no type for them.
-        func withTimesAsWords(count: Int) -> Self {
-            guard let time = field.time else { return self }
-            let words = numbers(0..<count).map { $0.isNaN ? "" : time.text($0) }
-            return Self(Field(name: field.name, words: words)) { $0.map(Double.init) }
-        }
-
         /// The stored form of one number or word. `encode` gives the bytes of a word, which are filled up with zeros.
-        func storage(encode: (String) -> [UInt8]) -> (byteCount: Int, append: (Double, inout [UInt8]) -> Void) {
+        func storage(encode: (String) -> [UInt8]) -> Storage {
             if let time = field.time { return (8, { $1 += time.ticks($0).littleEndianBytes }) }
             guard let words = field.words?.map(encode) else { return (kind.byteCount, kind.append) }
             let length = (words + [encode(" ")]).map(\.count).max() ?? 1
@@ -37,6 +31,8 @@ package struct TableFile {
             return (length, { $1 += padded[Int($0)] })
         }
     }
+
+    typealias Storage = (byteCount: Int, append: (Double, inout [UInt8]) -> Void)
 
     let columns: [Column]
     let count: Int
@@ -60,34 +56,56 @@ package struct TableFile {
             || ["h5", "hdf5", "nc", "npy", "npz"].contains(FileExtension.of(path))
     }
 
-    /// Writes the file, whole or not at all, in the format of its extension; HDF5 if that is no other's.
-    package func write(to path: String) throws(CheckpointError) {
-        try AtomicFile.replace(path) { temporary throws(CheckpointError) in
-            let ending = FileExtension.ofText(path)
-            guard (Self.textEndings + ["nc", "npy", "npz"]).contains(ending) else {
-                guard withBooleans.withTimesAsWords.writeHDF5(to: temporary) else {
-                    throw .system(operation: "write", path: path, reason: "HDF5 refuses; is the disk full?")
+    /// The name of each column in a file at `path`. A name that its format does not allow gets underscores.
+    package func names(in path: String) -> [(own: String, written: String)] {
+        let own = columns.map(\.field.name)
+        let allowed: (String) -> String =
+            switch FileExtension.ofText(path) {
+            case let ending where Self.textEndings.contains(ending): { $0 }
+            case "npy", "npz": { $0.isEmpty ? "_" : $0.onOneLine }
+            case "nc": Self.netCDFName
+            default:
+                { [isStructured = form?.container == .hdf5(isStructured: true)] name in
+                    ["", "."].contains(name) ? "_" : name.onOneLine.replacing("/", with: isStructured ? "/" : "_")
                 }
-                return
+            }
+        var (taken, written) = (Set<String>(), own.map(allowed))
+        for place in own.indices.sorted(by: { written[$0] == own[$0] && written[$1] != own[$1] }) {
+            while !taken.insert(written[place]).inserted { written[place] += "_" }
+        }
+        return Array(zip(own, written))
+    }
+
+    /// Writes the file, whole or not at all, in the format of its extension; HDF5 if that is no other's.
+    package func write(to path: String) throws {
+        let (ending, names) = (FileExtension.ofText(path), names(in: path).map(\.written))
+        try AtomicFile.stream(to: path) { temporary in
+            if ending == "npz" { return try withBooleans.writeNPZ(names: names, to: temporary) }
+            guard (Self.textEndings + ["nc", "npy"]).contains(ending) else {
+                return try withBooleans.writeHDF5(names: names, to: temporary)
             }
             // zlib writes a plain file too, with the letter T.
             guard let file = gzopen(temporary, FileExtension.of(path) == "gz" ? "wbe" : "wbeT") else {
-                throw .system(operation: "create", path: path, reason: systemErrorText())
+                throw Self.failure(of: temporary)
             }
-            var isWritten = true
-            func write(_ bytes: [UInt8]) {
-                isWritten = isWritten && gzfwrite(bytes, 1, bytes.count, file) == bytes.count
+            func write(_ bytes: [UInt8]) throws {
+                guard gzfwrite(bytes, 1, bytes.count, file) == bytes.count else { throw Self.failure(of: temporary) }
             }
-            switch ending {
-            case "npy": writeNPY(withBooleans.columns, isStructured: form != nil || columns.count > 1, write)
-            case "nc": writeNetCDF(write)
-            case "npz": withBooleans.writeNPZ(write)
-            default: writeText(dialect(ending: ending), write)
+            let outcome = Result {
+                switch ending {
+                case "npy": try withBooleans.writeNPY(names: names, write)
+                case "nc": try writeNetCDF(names: names, write)
+                default: try writeText(dialect(ending: ending), write)
+                }
             }
-            guard gzclose(file) == Z_OK, isWritten else {
-                throw .system(operation: "write", path: path, reason: systemErrorText())
-            }
+            let isClosed = gzclose(file) == Z_OK
+            try outcome.get()
+            guard isClosed else { throw Self.failure(of: temporary) }
         }
+    }
+
+    static func failure(of path: String, reason: String = systemErrorText()) -> CheckpointError {
+        .system(operation: "write", path: path, reason: reason)
     }
 
     /// Text has booleans as words, and other files have a type for them.
@@ -100,26 +118,19 @@ package struct TableFile {
         return Self(typed, count: count, form: form)
     }
 
-    private var withTimesAsWords: Self {
-        Self(columns.map { $0.withTimesAsWords(count: count) }, count: count, form: form)
-    }
+    /// The rows in parts that memory holds.
+    var batches: [Range<Int>] { (0..<count).batches(ofRowsOf: columns.map(\.field).width) }
 
-    /// Passes on the rows of some columns as records, a batch at a time.
-    func records(
-        of columns: [Column], encode: (String) -> [UInt8], batches: [Range<Int>]? = nil,
-        write: (Range<Int>, [UInt8]) -> Void
-    ) {
-        let parts = columns.map { (width: $0.field.width, append: $0.storage(encode: encode).append) }
-        for batch in batches ?? (0..<count).batches(ofRowsOf: columns.map(\.field).width) {
-            let numbers = columns.map { $0.numbers(batch) }
-            var bytes: [UInt8] = []
-            for row in 0..<batch.count {
-                for (part, numbers) in zip(parts, numbers) {
-                    for place in row * part.width..<(row + 1) * part.width { part.append(numbers[place], &bytes) }
-                }
+    /// Some rows of the columns at `places`, as records. `storages` are those of all columns.
+    func records(_ rows: Range<Int>, of places: Range<Int>, _ storages: [Storage]) throws -> [UInt8] {
+        let parts = try places.map { (columns[$0].field.width, try columns[$0].numbers(rows), storages[$0].append) }
+        var bytes: [UInt8] = []
+        for row in 0..<rows.count {
+            for (width, numbers, append) in parts {
+                for place in row * width..<(row + 1) * width { append(numbers[place], &bytes) }
             }
-            write(batch, bytes)
         }
+        return bytes
     }
 
     // MARK: - Text
@@ -134,7 +145,7 @@ package struct TableFile {
         return own
     }
 
-    private func writeText(_ dialect: TextDialect, _ write: ([UInt8]) -> Void) {
+    private func writeText(_ dialect: TextDialect, _ write: ([UInt8]) throws -> Void) throws {
         let separator = String(Unicode.Scalar(dialect.separator ?? UInt8(ascii: ",")))
         func quoted(_ text: String) -> String {
             let isPlain =
@@ -144,7 +155,7 @@ package struct TableFile {
         }
         let fields = columns.map(\.field)
         if dialect.hasNames {
-            write(Array((fields.columns.map { quoted($0.name) }.joined(separator: separator) + "\n").utf8))
+            try write(Array((fields.columns.map { quoted($0.name) }.joined(separator: separator) + "\n").utf8))
         }
         // Readers skip empty lines, and take several blanks for one.
         let gap = fields.width == 1 || separator == " " ? "NaN" : ""
@@ -162,7 +173,7 @@ package struct TableFile {
         let (widths, separatorByte) = (fields.map(\.width), dialect.separator ?? UInt8(ascii: ","))
         // Each column passes over a batch, so that should fit the cache.
         for batch in (0..<count).batches(ofRowsOf: fields.width, numbers: 1 << 15) {
-            let numbers = columns.map { $0.numbers(batch) }
+            let numbers = try columns.map { try $0.numbers(batch) }
             var bytes: [UInt8] = []
             for row in 0..<batch.count {
                 for (column, width) in widths.enumerated() {
@@ -174,69 +185,8 @@ package struct TableFile {
                 }
                 bytes[bytes.count - 1] = UInt8(ascii: "\n")
             }
-            write(bytes)
+            try write(bytes)
         }
-    }
-
-    // MARK: - NumPy
-
-    /// Writes a structured array, or the plain array of a single column.
-    private func writeNPY(_ columns: [Column], isStructured: Bool, _ write: ([UInt8]) -> Void) {
-        func utf32(_ word: String) -> [UInt8] { word.unicodeScalars.flatMap { $0.value.littleEndianBytes } }
-        func type(_ column: Column) -> String {
-            column.field.words == nil
-                ? "'\(column.field.time?.numpyType ?? "<" + column.kind.rawValue)'"
-                : "'<U\(column.storage(encode: utf32).byteCount / 4)'"
-        }
-        func tuple(_ sizes: [Int]) -> String { "(" + sizes.map { "\($0), " }.joined() + ")" }
-        let members = columns.map { column in
-            let name = column.field.name.replacing("\\", with: "\\\\").replacing("'", with: "\\'").onOneLine
-            return "('\(name)', \(type(column))"
-                + (column.field.sizes.isEmpty ? ")" : ", \(tuple(column.field.sizes)))")
-        }
-        let (description, sizes) =
-            isStructured
-            ? ("[" + members.joined(separator: ", ") + "]", []) : (type(columns[0]), columns[0].field.sizes)
-        var header = Array(
-            "{'descr': \(description), 'fortran_order': False, 'shape': \(tuple([count] + sizes)), }".utf8)
-        // The numbers begin at a multiple of 64.
-        header += [UInt8](repeating: UInt8(ascii: " "), count: -(header.count + 13) & 63) + [UInt8(ascii: "\n")]
-        let version: UInt8 = header.allSatisfy { $0 < 0x80 } ? 2 : 3
-        write(NPYFile.signature + [version, 0] + UInt32(header.count).littleEndianBytes + header)
-        records(of: columns, encode: utf32) { write($1) }
-    }
-
-    /// Writes a zip file without compression, with the fields of Zip64 for all sizes (PKWARE's APPNOTE, 4.3 and 4.5.3).
-    private func writeNPZ(_ write: ([UInt8]) -> Void) {
-        let isStructured = form?.container == .npz(isStructured: true)
-        let members = isStructured ? [(form?.group ?? "", columns)] : columns.map { ($0.field.name, [$0]) }
-        func fields(_ numbers: (value: Int, byteCount: Int)...) -> [UInt8] {
-            numbers.flatMap { UInt64(truncatingIfNeeded: $0.value).littleEndianBytes.prefix($0.byteCount) }
-        }
-        var (place, directory) = (0, [UInt8]())
-        for (stem, columns) in members {
-            var (size, checksum) = (0, crc32(0, nil, 0))
-            writeNPY(columns, isStructured: isStructured) {
-                (size, checksum) = (size + $0.count, crc32_z(checksum, $0, $0.count))
-            }
-            let name = Array((stem + ".npy").utf8)
-            // Version 4.5, names in UTF-8, stored, 1 January 1980.
-            let common = fields((45, 2), (0x800, 2), (0, 4), (33, 2), (Int(checksum), 4), (-1, 8), (name.count, 2))
-            let local =
-                fields((0x0403_4B50, 4)) + common + fields((20, 2)) + name
-                + fields((1, 2), (16, 2), (size, 8), (size, 8))
-            write(local)
-            writeNPY(columns, isStructured: isStructured, write)
-            directory += fields((0x0201_4B50, 4), (45, 2)) + common + fields((28, 2), (0, 6), (0, 4), (-1, 4)) + name
-            directory += fields((1, 2), (24, 2), (size, 8), (size, 8), (place, 8))
-            place += local.count + size
-        }
-        let (count, size) = (members.count, directory.count)
-        write(directory)
-        write(
-            fields((0x0606_4B50, 4), (44, 8), (45, 2), (45, 2), (0, 8), (count, 8), (count, 8), (size, 8), (place, 8)))
-        write(fields((0x0706_4B50, 4), (0, 4), (place + size, 8), (1, 4)))
-        write(fields((0x0605_4B50, 4), (0, 4), (-1, 4), (-1, 8), (0, 2)))
     }
 }
 
@@ -270,5 +220,5 @@ extension NumberKind {
 }
 
 extension FixedWidthInteger {
-    fileprivate var littleEndianBytes: [UInt8] { withUnsafeBytes(of: littleEndian, Array.init) }
+    var littleEndianBytes: [UInt8] { withUnsafeBytes(of: littleEndian, Array.init) }
 }

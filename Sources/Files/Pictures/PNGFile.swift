@@ -6,17 +6,26 @@ package enum PNGFile {
     ///
     /// Throws: if libpng refuses the image, for example because it is too large for the format.
     package static func encode(_ raster: Raster) throws(PNGError) -> [UInt8] {
+        try encode(raster.samples, width: raster.width, height: raster.height, pixelFormat(channels: raster.channels))
+    }
+
+    /// The same with 16 bits for each of the `words`, `[height, width, channels]`.
+    package static func encode(words: [UInt16], width: Int, height: Int, channels: Int) throws(PNGError) -> [UInt8] {
+        try encode(words, width: width, height: height, pixelFormat(channels: channels) | PNG_FORMAT_FLAG_LINEAR)
+    }
+
+    private static func encode(_ samples: UnsafeRawPointer, width: Int, height: Int, _ format: png_uint_32)
+        throws(PNGError) -> [UInt8]
+    {
         var image = png_image()
         image.version = UInt32(PNG_IMAGE_VERSION)
-        image.width = png_uint_32(raster.width)
-        image.height = png_uint_32(raster.height)
-        image.format = pixelFormat(channels: raster.channels)
+        (image.width, image.height, image.format) = (png_uint_32(width), png_uint_32(height), format)
         var size = png_alloc_size_t()
-        guard png_image_write_to_memory(&image, nil, &size, 0, raster.samples, 0, nil) != 0 else {
+        guard png_image_write_to_memory(&image, nil, &size, 0, samples, 0, nil) != 0 else {
             throw failure("measuring an image", of: &image)
         }
         var bytes = [UInt8](repeating: 0, count: Int(size))
-        guard png_image_write_to_memory(&image, &bytes, &size, 0, raster.samples, 0, nil) != 0 else {
+        guard png_image_write_to_memory(&image, &bytes, &size, 0, samples, 0, nil) != 0 else {
             throw failure("encoding an image", of: &image)
         }
         return Array(bytes.prefix(Int(size)))

@@ -373,22 +373,28 @@ private struct PixelReader {
 
 extension TIFFFile {
     /// Writes pictures as the pages of a file, whole or not at all.
-    package static func write(_ pictures: [Picture], to path: String) throws(CheckpointError) {
+    package static func write(_ pictures: [Picture], to path: String) throws {
+        let sampleCount = pictures.reduce(0) { $0 + $1.width * $1.height * $1.channels }
+        try write(pageCount: pictures.count, sampleCount: sampleCount, to: path) { pictures[$0] }
+    }
+
+    /// The same for pictures that are asked for one after the other. Together they have `sampleCount` numbers.
+    package static func write(pageCount: Int, sampleCount: Int, to path: String, page: (Int) throws -> Picture) throws {
         _ = takesMessages
-        try AtomicFile.replace(path) { temporary throws(CheckpointError) in
+        try AtomicFile.stream(to: path) { temporary in
             let descriptor = open(temporary, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
-            guard descriptor >= 0 else { throw .lastSystemError("create", path) }
+            guard descriptor >= 0 else { throw CheckpointError.lastSystemError("create", path) }
             defer { close(descriptor) }
             var file = shim_tiff_file()
             file.descriptor = descriptor
-            let isWritten = withUnsafeMutablePointer(to: &file) { file in
-                let byteCount = pictures.reduce(0) { $0 + 4 * $1.width * $1.height * $1.channels }
+            let isWritten = try withUnsafeMutablePointer(to: &file) { file in
+                let byteCount = 4 * sampleCount + 256 * pageCount
                 guard let tiff = shim_tiff_open(file, byteCount < 1 << 31 ? "w" : "w8") else { return false }
                 defer { TIFFClose(tiff) }
-                return pictures.allSatisfy { append($0, to: tiff) }
+                return try (0..<pageCount).allSatisfy { append(try page($0), to: tiff) }
             }
             guard isWritten, file.system_error == 0, fsync(descriptor) == 0 else {
-                throw .system(
+                throw CheckpointError.system(
                     operation: "write", path: path,
                     reason: systemErrorText(file.system_error == 0 ? errno : file.system_error))
             }

@@ -83,6 +83,8 @@ extension SafetensorsFile {
 package struct SafetensorsWriter: ~Copyable {
     private let tensors: [(name: String, shape: [Int], type: SafetensorsType)]
     private var writtenCount: Int
+    /// How much of the first axis of the next tensor is written.
+    private var writtenRows = 0
     private var file: OutputFile
     private var hasher: SHA256Hasher
 
@@ -102,13 +104,14 @@ package struct SafetensorsWriter: ~Copyable {
         self.hasher = hasher
     }
 
-    /// Writes the next tensor. Traps if `tensor` is not the next one of the list.
+    /// Writes the next tensor, or its next rows. Traps if `tensor` is not the next one of the list.
     package mutating func append(_ tensor: TensorView) throws(CheckpointError) {
         let (name, shape, type) = tensors[writtenCount]
         precondition(
-            (name, shape) == (tensor.name, tensor.shape),
+            name == tensor.name && shape.dropFirst() == tensor.shape.dropFirst(),
             "SafetensorsWriter: \(tensor.name) \(tensor.shape) instead of \(name) \(shape)")
-        writtenCount += 1
+        writtenRows += tensor.shape.first ?? 1
+        if writtenRows == shape.first ?? 1 { (writtenCount, writtenRows) = (writtenCount + 1, 0) }
         try tensor.forEachPiece(as: type) { bytes throws(CheckpointError) in
             hasher.update(bytes)
             try file.write(bytes)

@@ -139,7 +139,10 @@ package struct Graph: Sendable {
     }
 
     /// A file that needs no other.
-    package func file(about: String = "", furtherOutputs: [GraphPort] = [], batchName: String = "batch") -> [UInt8] {
+    package func file(
+        about: String = "", metadata: [String: String] = [:], furtherOutputs: [GraphPort] = [],
+        batchName: String = "batch"
+    ) -> [UInt8] {
         var (graph, operators, model) = (Message(), Message(), Message())
         for node in nodes { graph.add(1, node.message) }
         graph.add(2, "network")
@@ -161,6 +164,7 @@ package struct Graph: Sendable {
         model.add(6, about)
         model.add(7, graph)
         model.add(8, operators)
+        for (key, value) in metadata.sorted(by: <) { model.add(14, entry: key, value) }
         return model.bytes
     }
 

@@ -98,6 +98,7 @@ extension ConfigurationFile {
                 path: fileName,
                 reason: "\(DefaultsVersion.key) is \(version), this one knows \(DefaultsVersion.current)")
         }
+        if reading == .record, let run { try checkIsWhole(source, of: run) }
         var configuration = Self(name: "")
         var faults = source.faults
         var faultyKeys: Set<String> = []
@@ -158,6 +159,23 @@ extension ConfigurationFile {
         }
         guard faults.isEmpty else { throw (faultyKeys.isEmpty ? configuration.missingFile : nil) ?? .faulty(faults) }
         return configuration
+    }
+
+    /// A run records all its keys. With a default in place of a lost one, its weights would be called otherwise than they were trained.
+    private static func checkIsWhole(_ source: ConfigurationSource, of run: RecordedRun) throws(ConfigurationError) {
+        // Every version has written this key after all that decide a sample.
+        var wanted = ["evaluate.inLoopImages"]
+        if source.defaultsVersion ?? 0 >= 6 {
+            wanted = schema.filter { $0.binding != .never && $0.valueBefore == nil }.map(\.name) + wanted
+        }
+        let given = Set(source.entries.map(\.key))
+        guard let lost = wanted.first(where: { !given.contains($0) }), RunFolderLayout(run.folder).hasSaved(.teacher)
+        else { return }
+        let damage = source.faults.first.map { "\($0)" } ?? "it lacks \(lost)"
+        throw .unusableFile(
+            key: source.fileName,
+            reason: "it is damaged (\(damage)); restore it from a copy of the run, or begin again with --fresh",
+            status: .badData)
     }
 
     /// Replaces the places that `run.yaml` has recorded by those of today. The command line has the last word.

@@ -9,6 +9,9 @@ package struct RunCache {
 
     package init(_ configuration: RunConfiguration) { folder = RunFolderLayout(configuration.run.folder).cache }
 
+    /// Results that are kept in another folder, if it is there.
+    package init(folder: String) { self.folder = folder }
+
     /// Nothing is kept before this, so a command that only looks at a run leaves no files.
     func create() { try? DurableFolder.create(folder) }
 

@@ -290,3 +290,8 @@ package enum ExportedValues: Sendable, Equatable {
         }
     }
 }
+
+extension Checkpoint {
+    /// True if its stage went on after it was saved, or has yet to.
+    package var isIntermediate: Bool { manifest.metadata[StageState.completeKey] == "false" }
+}

@@ -260,6 +260,8 @@ package final class Worker {
     ) throws -> Bool {
         let saver = makeSaver(stage)
         let shared = SharedPlace(state, store: folder.checkpoints(of: stage.name), communicator)
+        // Only the manifest of rank 0 is written.
+        let bindings = lead == nil ? bindings : try job.parts(stage.name).metadata.merging(bindings) { $1 }
         var step = start
         func report(_ phase: Phase, _ metrics: [(name: String, value: Double)] = [], images: Int = 0) {
             control.report(

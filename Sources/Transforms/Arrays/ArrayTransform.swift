@@ -66,6 +66,8 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     var conditions: Spread
     /// It reads the conditions in the units of the data. Our own networks have 0 in the entries that are not drawn.
     package private(set) var mask: EntryMask?
+    /// True if the mask's known values are 0 in the entries that are drawn. Versions up to f0eca60 asked for it, and did not look.
+    private var hasEmptyHoles: Bool?
 
     /// Logarithms are at most this large. Only an untrained network goes further, and exponentials would overflow.
     static let mostLogarithm: Float = 40
@@ -180,11 +182,24 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         return transform
     }
 
-    /// The same transform under a mask, whose flags then reach the networks as they are.
-    package func masked(by mask: EntryMask?) -> Self {
+    /// The same transform of pictures with these names for their classes, if it has as many.
+    package func naming(classes: [String]?) -> Self {
+        guard let fields, let label = fields.conditions.first, label.words?.count == classes?.count else { return self }
+        var transform = self
+        transform.fields = Fields(values: fields.values, conditions: [Field(name: label.name, words: classes)])
+        return transform
+    }
+
+    /// The same transform under a mask, whose flags then reach the networks as they are. `sample` has rows of the data.
+    package func masked(by mask: EntryMask?, sample: [Row] = []) -> Self {
         guard let mask, let columns = conditionColumns else { return self }
         var transform = self
         transform.mask = mask
+        if let known = mask.known, let flags = mask.flagsOfKnown(entryCount: sizes.reduce(1, *)), !sample.isEmpty {
+            transform.hasEmptyHoles = sample.allSatisfy { row in
+                zip(known.places, flags).allSatisfy { row.conditions[$0] == 0 || row.conditions[$1] == 0 }
+            }
+        }
         let encodedPlaces = columns.map(\.width).consecutiveRanges
         for flag in mask.flags.places where columns[flag].classCount == nil {
             let place = encodedPlaces[flag].lowerBound
@@ -196,6 +211,22 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
             ) = (false, 0, 1)
         }
         return transform
+    }
+
+    /// The place of the flag for each known value, which counts as 0 where this is 1. Nil if the networks have learnt to read others.
+    package var holeFlags: [Int]? {
+        guard let mask, let known = mask.known,
+            hasEmptyHoles ?? known.places.contains(where: { conditionColumns?[$0].least ?? 0 <= 0 })
+        else { return nil }
+        return mask.flagsOfKnown(entryCount: sizes.reduce(1, *))
+    }
+
+    /// The places that all examples of the data lack, such as the land in maps of the sea. Samples are NaN there.
+    package var missingPlaces: [Int] {
+        let values = fields?.values ?? []
+        return zip(values, values.ranges).flatMap { field, own in
+            (field.mask ?? []).joined().map { own.lowerBound + $0 }
+        }
     }
 
     /// True if the transform belongs to a network that makes `width` numbers and reads `numberCount`.

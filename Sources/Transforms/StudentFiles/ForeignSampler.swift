@@ -37,6 +37,10 @@ package struct ForeignSampler {
         metadata["student.timeType"] = "\(network.graph?.time.type ?? .float32)"
         metadata["student.baseline"] = network.baselineJSON
         metadata["student.mask"] = network.mask.map { JSONEncoder.sorted().text(of: $0) }
+        metadata["student.holeFlags"] = student.transform?.holeFlags.map(JSONEncoder.sorted().text)
+        if let missing = student.transform?.missingPlaces, !missing.isEmpty {
+            metadata["student.missing"] = JSONEncoder.sorted().text(of: missing)
+        }
         metadata["student.maskInputs"] = network.maskFields.map { JSONEncoder.sorted().text(of: $0.map(\.name)) }
     }
 }

@@ -7,12 +7,15 @@ extension StudentGraph {
     /// refused, and `status` `[N, 1]`. `about` are lines for its description.
     ///
     /// With `fields`, each array or column of the data is an input or an output of its own, with its name and its axes.
-    package func onnxFile(about: [String] = [], named fields: ArrayTransform.Fields? = nil) -> [UInt8] {
+    package func onnxFile(about: [String], metadata: [String: String], named fields: ArrayTransform.Fields?) -> [UInt8]
+    {
         let file = ONNXFile(self, fields)
         return Graph(
             producer: "swift-dmd2", inputs: file.inputs, nodes: file.nodes, initializers: file.constants,
             output: file.outputs[0]
-        ).file(about: about.joined(separator: "\n"), furtherOutputs: Array(file.outputs.dropFirst()), batchName: "N")
+        ).file(
+            about: about.joined(separator: "\n"), metadata: metadata, furtherOutputs: Array(file.outputs.dropFirst()),
+            batchName: "N")
     }
 }
 

@@ -29,7 +29,7 @@ extension StudentGraph {
             ?? self.input(
                 "conditions", count: transform.conditionCount, isFloat64: isFloat64 || needsFloat64.conditions)
         let wide = given.count > 0 ? given.converted(toFloat64: true) : given
-        let check = transform.checked(wide)
+        let check = transform.checked(transform.clearingHoles(wide))
         let conditions = check?.conditions ?? wide
         let noise = { (call: Int) in
             input.map { $0[call * transform.noiseCount..<(call + 1) * transform.noiseCount] }
@@ -53,6 +53,15 @@ extension StudentGraph {
         }
         var isRefused = areFinite.anyIsZero
         if transform.table?.hasGaps != true { isRefused = isRefused.atLeast(values.isFinite.anyIsZero) }
+        if let mask = transform.mask {
+            let flags = wide[mask.flags.places]
+            let product = flags * (flags - 1)
+            isRefused = isRefused.atLeast(((product.absolute * -1).step * product.isFinite).anyIsZero)
+        }
+        if case let missing = Set(transform.missingPlaces), !missing.isEmpty, host == nil {
+            let gaps = constant((0..<values.count).map { missing.contains($0) ? Float.nan : 0 })
+            values = values + gaps.converted(toFloat64: values.isFloat64)
+        }
         status = isRefused
         if let check {
             isRefused = isRefused.atLeast(check.isRefused)
@@ -123,6 +132,15 @@ extension ClassEntries {
             let denoised = excess(x, sigma: sigma, output: own[entries]) * height
             return replacing(in: own, by: (denoised - x * call.skip) / call.output)
         }
+    }
+}
+
+extension ArrayTransform {
+    fileprivate func clearingHoles(_ conditions: GraphValue) -> GraphValue {
+        guard let holeFlags, let known = mask?.known?.places else { return conditions }
+        let cleared = (conditions[holeFlags] * -1).step.choosing(conditions[known], else: 0)
+        let parts = [0..<known.lowerBound, known, known.upperBound..<conditions.count].filter { !$0.isEmpty }
+        return parts.map { $0 == known ? cleared : conditions[$0] }.joined()
     }
 }
 

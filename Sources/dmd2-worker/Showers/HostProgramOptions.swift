@@ -1,6 +1,7 @@
 import ArgumentParser
 import DMDApplications
 import DMDCoordination
+import DMDFiles
 import DMDLibrary
 import DMDRuns
 import DMDShowers
@@ -43,7 +44,7 @@ extension CheckpointExportCommand {
                     + "in the configuration electrons; for other data, leave --for out")
         }
         let (energy, doubt) = try kind.checkForPar04(mesh)
-        try student.writeONNX(to: output, about: [configuration.origin(of: export)], for: mesh.form)
+        try AtomicFile.write(student.onnxFile(about: [configuration.origin(of: export)], for: mesh.form), to: output)
         print("# \(output): student for Geant4's example Par04, \(export.values.name) weights")
         if let ranges = ranges(export).map({ "\($0), as MeV; Par04 does not keep to this range by itself" }) {
             print("# \(ranges)")

@@ -62,6 +62,9 @@ struct CheckpointExportCommand: ParsableCommand {
     @Option(help: "Also write a safetensors file with inputs and results of the network, to test other programs.")
     var example: String?
 
+    @Flag(help: "Export the network although the run's evaluation has found that it copies training examples.")
+    var allowCopies = false
+
     @Flag(help: "Print one JSON object.")
     var json = false
 
@@ -76,8 +79,24 @@ struct CheckpointExportCommand: ParsableCommand {
     private func write() throws {
         let folder = try argument.folder()
         let configuration = try folder.configuration()
-        for path in [output, example].compactMap(\.self) { try configuration.checkIsNoInput(path) }
+        let isFolder = configuration.teacher.model != nil && role == .student && !output.hasSuffix(".safetensors")
+        for path in [output, example].compactMap(\.self) {
+            try configuration.checkIsNoInput(path)
+            try OutputPath(path, isFolder: isFolder && path == output).check(inputs: [])
+        }
+        if let example, OutputPath.place(example) == OutputPath.place(output) {
+            throw CommandFailure(.usage, "--example \(example) would replace --output; choose another name")
+        }
         let checkpoint = try folder.checkpoint(of: role, step: step, configuration)
+        if let finding = try folder.findingOfCopies(by: role) {
+            guard allowCopies else {
+                throw CommandFailure(
+                    .refused,
+                    "\(finding), so its export would pass them on; train it on more examples, or export it with --allow-copies"
+                )
+            }
+            folder.warn("\(finding); share this export only with those who may see the data")
+        }
         let export = try WeightsExport(
             checkpoint, role: role, values: values?.exported, configuration: configuration)
         if role == .student, configuration.teacher.isONNX {
@@ -138,14 +157,11 @@ struct CheckpointExportCommand: ParsableCommand {
         if example != nil, kind == nil {
             throw CommandFailure(.usage, "--example goes with C files and ONNX models of arrays only; leave it out")
         }
-        if isC {
-            try checkIsNoProgram(output)
-            try student.writeC(to: output, about: [configuration.origin(of: export)])
-        } else {
-            try student.writeONNX(to: output, about: [configuration.origin(of: export)], isNamed: named)
-        }
-        if let example, let kind {
-            let conditions = try kind.someConditions(count: 100)
+        if isC { try checkIsNoProgram(output) }
+        let about = [configuration.origin(of: export)]
+        try AtomicFile.write(
+            isC ? student.cFile(for: output, about: about) : student.onnxFile(about: about, isNamed: named), to: output)
+        if let example, let conditions = try export.exampleConditions(count: 100, configuration) {
             try ExportExample(student, conditions: conditions, seed: configuration.run.seed).write(to: example)
         }
         print("\(output): student as \(isC ? "a C file" : "an ONNX model"), \(export.values.name) weights")

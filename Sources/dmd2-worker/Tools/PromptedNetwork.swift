@@ -76,9 +76,7 @@ struct PromptedNetwork: Sendable {
             return
         }
         let role: ExportedRole = isTeacher ? .teacher : .student
-        let export = try WeightsExport(
-            folder.checkpoint(of: role, step: step, configuration), role: role, values: values,
-            configuration: configuration)
+        let export = try folder.weightsToSample(of: role, step: step, values: values, configuration)
         let weights = try export.network(Denoiser(configuration.network).layout)
         try self.init(
             name: "the \(role) of \(folder.path)",
@@ -128,61 +126,20 @@ struct PromptedNetwork: Sendable {
         }
     }
 
-    /// One picture for each caption. `progress` gets the number of pictures so far.
+    /// One picture for each caption, from the noise with the number `first` on. `progress` gets the number of pictures so far.
     func pictures(
-        of captions: [String], seed: UInt64, guidance: Float?, progress: (Int) -> Void = { _ in }
+        of captions: [String], first: Int = 0, seed: UInt64, guidance: Float?, progress: (Int) -> Void = { _ in }
     ) throws(DMDError) -> Images {
         switch drawer {
-        case .student(let student):
+        case .student(var student):
             if guidance != nil { throw .argument("--guidance is for teachers; this is a student, so leave it out") }
+            student.firstImage = first
             return try student.images(captions: captions, seed: seed, progress: progress)
-        case .teacher(let teacher):
+        case .teacher(var teacher):
+            teacher.firstImage = first
             return try teacher.images(
                 captions: captions, seed: seed, steps: Self.teacherSteps, guidance: guidance ?? Self.teacherGuidance,
                 progress: progress)
-        }
-    }
-}
-
-extension RunFolder {
-    /// The configuration that the run has recorded.
-    ///
-    /// Throws: a `CommandFailure` if the folder is not that of a run.
-    func configuration() throws -> RunConfiguration {
-        guard FileManager.default.fileExists(atPath: layout.configuration) else {
-            throw CommandFailure(
-                .inputMissing,
-                "\(path) is neither the folder of a run nor of Stable Diffusion; name one of these, or a file of weights"
-            )
-        }
-        return try RunConfiguration(ofRunIn: path)
-    }
-
-    /// The checkpoint with a network: the newest intact one, or that of a step.
-    ///
-    /// Throws: a `CommandFailure` if the checkpoint is missing or damaged.
-    func checkpoint(of role: ExportedRole, step: Int?, _ configuration: RunConfiguration) throws -> Checkpoint {
-        if role == .teacher, configuration.teacher.isGiven {
-            throw CommandFailure(
-                .inputMissing, "\(path): this run did not train its teacher; use \(configuration.teacher.weights)")
-        }
-        let store = layout.checkpoints(of: role.stage)
-        guard try !store.publishedSteps().isEmpty else {
-            let elsewhere = try layout.nodeCheckpoints(of: role.stage).publishedSteps()
-            let hint =
-                elsewhere.isEmpty
-                ? ""
-                : " in the run folder, only on the ranks' own disks; save one with dmd2 checkpoint now"
-            throw CommandFailure(.inputMissing, "\(path): no checkpoint of \(role.stage) yet\(hint)")
-        }
-        guard let step else {
-            if let found = try store.newestVerified(settingAside: false).found { return found }
-            throw CommandFailure(
-                .badData, "\(path): no checkpoint of \(role.stage) can be used; dmd2 checkpoint verify says why")
-        }
-        switch try store.judge(namedStep: step) {
-        case .sound(let checkpoint): return checkpoint
-        case .rejected(let rejected): throw CommandFailure(.badData, rejected.description)
         }
     }
 }

@@ -35,6 +35,7 @@ struct SampleCommand: ParsableCommand {
               dmd2 sample runs/table --examples 10000 --output events.csv
               dmd2 sample runs/maps --examples 1000 --output maps.h5
               dmd2 sample runs/maps --examples 1000 --conditions 293 --output warm.h5
+              dmd2 sample runs/table --conditions wanted.csv --each 1000 --output events.csv
 
             Name a folder to get a file for each picture:
 
@@ -63,6 +64,9 @@ struct SampleCommand: ParsableCommand {
         name: [.long, .customLong("examples")],
         help: "Number of samples. Default: one for each prompt, 100 images, or 1,000 rows or arrays.")
     var images: Int?
+
+    @Option(help: "Number of samples for each row of --conditions, each label or each prompt, one after the other.")
+    var each: Int?
 
     @Option(help: "Class labels to generate in turn, such as 3,5. Default: all.")
     var labels: NumberList<Int>?
@@ -102,12 +106,33 @@ struct SampleCommand: ParsableCommand {
 
     private var format: SampleFormat? { output.flatMap { SampleFormat($0) } }
 
-    /// The file to write. Without `--output` it is a new one in this folder, named after what it shows.
+    /// The file that `--conditions` names; nil if it has the conditions themselves.
+    private var conditionsFile: String? {
+        conditions.map { $0.values.joined(separator: ",") }.flatMap { TableFile.canWrite($0) ? $0 : nil }
+    }
+
+    /// The file to write. Without `--output` it is a new one in this folder, named after what it shows. A signal that ends the command
+    /// removes what it has written of it.
     private func outputPath(of subject: String, ending: String = "png") throws -> String {
-        if let output { return output }
-        let path = NewFileName(subject, ending: ending).path
+        let path = output ?? NewFileName(subject, ending: ending).path
         try AtomicFile.checkPlace(path)
+        TerminationSignals.startCounting()
+        Thread.detachNewThread {
+            while TerminationSignals.count == 0 { Thread.sleep(forTimeInterval: 0.05) }
+            try? AtomicFile.abandon(path)
+            _exit(128 + (TerminationSignals.interruptCount > 0 ? SIGINT : SIGTERM))
+        }
         return path
+    }
+
+    /// The samples for so many rows of conditions, labels or prompts. `usual` is their number if no option sets it.
+    private func sampleCount(rows: Int, usual: Int) throws -> SampleCount {
+        guard let each else { return SampleCount(images ?? usual) }
+        guard each * rows <= 10_000_000 else {
+            throw CommandFailure(
+                .usage, "\(each) samples for each of \(rows) rows are more than 10,000,000; ask for fewer at a time")
+        }
+        return SampleCount(each * rows, each: each)
     }
 
     func validate() throws {
@@ -118,6 +143,9 @@ struct SampleCommand: ParsableCommand {
         }
         if let images, !(1...10_000_000).contains(images) {
             throw ValidationError("--images \(images) is outside 1 to 10000000")
+        }
+        if let each, !(1...10_000_000).contains(each) || images != nil {
+            throw ValidationError("--each is a number from 1 to 10000000, and does not go with --examples or --images")
         }
         if let output, format == nil {
             throw ValidationError(
@@ -140,7 +168,12 @@ struct SampleCommand: ParsableCommand {
     func run() throws {
         try DeviceChoice(device).start()
         if let output {
-            try AtomicFile.checkPlace(output)
+            try OutputPath(output, isFolder: format == .folder).check(
+                inputs: [
+                    ("the network", network), ("the file of --conditions", conditionsFile),
+                    ("the file of --prompts", prompts.file),
+                    ("the file of --decoder", stableDiffusion.decoder),
+                ])
             let files = try? FileManager.default.contentsOfDirectory(atPath: output)
             if format == .folder, let files, !files.isEmpty {
                 throw CommandFailure(
@@ -195,29 +228,31 @@ struct SampleCommand: ParsableCommand {
         }
         ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let output = try outputPath(of: configuration.run.name)
-        try configuration.checkIsNoInput(output)
-        let count = images ?? 100
+        let count = try sampleCount(rows: asked.count, usual: 100)
+        let sampler = try sampler(folder, configuration)
         var display = StepsDisplay()
         let samples = try SampledImages(
-            sampler(folder, configuration), configuration: configuration,
-            labels: (0..<count).map { asked[$0 % asked.count] },
-            seed: seed ?? configuration.run.seed
-        ) { display.show("images", step: $0, of: count) }
-        display.finish()
+            sampler, configuration: configuration, count: count, labels: asked, seed: seed ?? configuration.run.seed
+        ) { display.show("images", step: $0, of: count.total) }
+        try write(samples, to: output)
+        print(
+            "\(output): \(count.total) images of \(folder.path), \(counted(sampler.networkCalls, "network call")) each")
+    }
+
+    private func write(_ samples: SampledImages, to output: String) throws {
+        defer { StandardError.eraseLine() }
         switch format {
-        case .png, nil: try AtomicFile.write(PNGFile.encode(samples.picture), to: output)
+        case .png, nil: try AtomicFile.write(PNGFile.encode(samples.picture()), to: output)
         case .folder: try samples.writePictures(toFolder: output)
         case .tif: try samples.writeTIFF(to: output)
         case .safetensors: try samples.writeTensors(to: output)
         case .table: try samples.writeArray(to: output)
         }
-        let calls = samples.networkCalls
-        print("\(output): \(count) images of \(folder.path), \(counted(calls, "network call")) each")
     }
 
     /// Pictures of a published network, which knows neither words nor labels.
     private func drawPictures(ofTeacher path: String) throws {
-        guard !prompts.areGiven, labels == nil, !choosesWeights, !stableDiffusion.areGiven,
+        guard !prompts.areGiven, labels == nil, each == nil, !choosesWeights, !stableDiffusion.areGiven,
             output == nil || format == .png || format == .folder
         else {
             throw CommandFailure(
@@ -226,23 +261,23 @@ struct SampleCommand: ParsableCommand {
             )
         }
         let output = try outputPath(of: URL(fileURLWithPath: path).lastPathComponent)
-        let teacher = try Teacher(contentsOf: path)
+        var teacher = try Teacher(contentsOf: path)
         let count = images ?? 16
         var display = StepsDisplay()
-        let pictures = try teacher.images(labels: [Int](repeating: 0, count: count), seed: seed ?? 0) {
-            display.show("pictures", step: $0, of: count)
+        let pictures = SampledImages(count: count, batch: 32, cellSize: 2 * teacher.network.resolution) { range in
+            teacher.firstImage = range.lowerBound
+            return try teacher.images(labels: range.map { _ in 0 }, seed: seed ?? 0) {
+                display.show("pictures", step: range.lowerBound + $0, of: count)
+            }
         }
-        display.finish()
-        try write(pictures, to: output, cellSize: 2 * teacher.network.resolution)
+        try write(pictures, to: output)
         print("\(output): \(counted(count, "picture")) by \(path)")
     }
 
     /// The weights that the options choose.
     private func export(_ folder: RunFolder, _ configuration: RunConfiguration) throws -> WeightsExport {
         let role: ExportedRole = prompts.teacher ? .teacher : .student
-        return try WeightsExport(
-            folder.checkpoint(of: role, step: step, configuration), role: role, values: values?.exported,
-            configuration: configuration)
+        return try folder.weightsToSample(of: role, step: step, values: values?.exported, configuration)
     }
 
     private func sampler(_ folder: RunFolder, _ configuration: RunConfiguration) throws -> RunSampler {
@@ -261,32 +296,37 @@ struct SampleCommand: ParsableCommand {
                     + (labels == nil ? "end --output in .csv, .npy, .npz, .nc or .h5" : "leave --labels out"))
         }
         let output = try outputPath(of: configuration.run.name, ending: kind.sampleEnding)
-        try configuration.checkIsNoInput(output)
         ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
-        let file = conditions.map { $0.values.joined(separator: ",") }.flatMap { TableFile.canWrite($0) ? $0 : nil }
-        let rows = try file.map(kind.conditions(inFile:))
-        let given = try rows ?? conditions.map { [try kind.conditions(typed: $0.values)] }
-        let count = images ?? rows?.count ?? 1000
-        if let rows, !count.isMultiple(of: rows.count) {
+        if each != nil, conditions == nil {
+            throw CommandFailure(
+                .usage, "--each needs conditions; give them in --conditions, or the number of samples in --examples")
+        }
+        let sampler = try sampler(folder, configuration)
+        let file = try conditionsFile.map(kind.conditions(inFile:))
+        let given = try file ?? conditions.map { ConditionRows([try kind.conditions(typed: $0.values)]) }
+        let count = try sampleCount(rows: given?.count ?? 1, usual: file?.count ?? 1000)
+        if let file, !count.total.isMultiple(of: file.count) {
             StandardError.write(
-                line: "\(counted(count, "example")) for \(rows.count) rows of conditions: "
-                    + (count < rows.count
+                line: "\(counted(count.total, "example")) for \(file.count) rows of conditions: "
+                    + (count.total < file.count
                         ? "only the first rows are used" : "the first rows are used once more than the others"),
                 from: "dmd2")
         }
         var display = StepsDisplay()
         let samples = try SampledArrays(
-            sampler(folder, configuration), configuration: configuration, count: count, conditions: given,
-            seed: seed ?? configuration.run.seed
-        ) { display.show("examples", step: $0, of: count) }
-        display.finish()
-        try samples.write(to: output)
+            sampler, configuration: configuration, count: count, conditions: given, seed: seed ?? configuration.run.seed
+        ) { display.show("examples", step: $0, of: count.total) }
+        if let note = samples.noteOnNames(in: output) { StandardError.write(line: note, from: "dmd2") }
         if let doubt = samples.doubt {
             StandardError.write("dmd2: \(doubt); check the unit, since these examples are extrapolated\n")
         }
+        do {
+            defer { display.finish() }
+            try samples.write(to: output)
+        }
         print(
-            "\(output): \(NumberText.count(count)) examples of \(folder.path), "
-                + "\(counted(samples.networkCalls, "network call")) each"
+            "\(output): \(NumberText.count(count.total)) examples of \(folder.path), "
+                + "\(counted(sampler.networkCalls, "network call")) each"
                 + (seed == nil ? "; without --seed, each call draws from the same noise" : ""))
     }
 
@@ -298,6 +338,7 @@ struct SampleCommand: ParsableCommand {
         if network == nil && prompts.areGiven || network?.hasSuffix(".safetensors") == true { return nil }
         let folder = try RunFolder(argumentOrLatest: network)
         let configuration = try folder.configuration()
+        if let output { try configuration.checkIsNoInput(output) }
         guard let teacher = configuration.teacher.model else { return nil }
         if prompts.teacher {
             if choosesWeights {
@@ -322,7 +363,8 @@ struct SampleCommand: ParsableCommand {
         if captions.count == 1, format != .folder, !isForNumPy {
             try AtomicFile.write(pictures.png(), to: output)
         } else {
-            try write(pictures, to: output)
+            try write(
+                SampledImages(count: pictures.count, batch: pictures.count, cellSize: 32) { _ in pictures }, to: output)
         }
         let steps = stableDiffusion.steps ?? model.standardSteps
         print("\(output): \(counted(captions.count, "picture")) by \(name), \(counted(steps, "step")) each")
@@ -334,15 +376,8 @@ struct SampleCommand: ParsableCommand {
         if let images, images < captions.count {
             throw CommandFailure(.usage, "--images \(images) is less than the \(captions.count) prompts; leave it out")
         }
-        return (0..<(images ?? captions.count)).map { captions[$0 % captions.count] }
-    }
-
-    /// Writes a folder, an array, or a sheet with about as many rows as columns.
-    private func write(_ pictures: Images, to output: String, cellSize: Int = 32) throws {
-        if format == .folder { return try pictures.writePNGs(toFolder: output) }
-        if isForNumPy { return try pictures.writeArray(to: output) }
-        let columns = Int(Double(pictures.count).squareRoot().rounded(.up))
-        try pictures.writePNG(to: output, columns: columns, cellSize: cellSize)
+        let count = try sampleCount(rows: captions.count, usual: captions.count)
+        return (0..<count.total).map { captions[count.row(ofSample: $0, among: captions.count)] }
     }
 
     private func drawPrompts() throws {
@@ -352,12 +387,15 @@ struct SampleCommand: ParsableCommand {
         let network = try PromptedNetwork(network, isTeacher: prompts.teacher, step: step, values: values?.exported)
         if let notice = network.notice(about: captions) { StandardError.write("dmd2: \(notice)\n") }
         var display = StepsDisplay()
-        let pictures = try network.pictures(
-            of: captions, seed: seed ?? 0, guidance: prompts.guidance
-        ) { display.show("pictures", step: $0, of: count) }
-        display.finish()
         // A single picture is shown large.
-        try write(pictures, to: output, cellSize: count == 1 ? 256 : 96)
+        let pictures = SampledImages(count: count, batch: 32, cellSize: count == 1 ? 256 : 96) { range in
+            try network.pictures(
+                of: Array(captions[range]), first: range.lowerBound, seed: seed ?? 0, guidance: prompts.guidance
+            ) {
+                display.show("pictures", step: range.lowerBound + $0, of: count)
+            }
+        }
+        try write(pictures, to: output)
         print(
             "\(output): \(counted(count, "picture")) by \(network.name), \(counted(network.calls, "network call")) each"
         )

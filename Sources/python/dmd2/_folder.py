@@ -21,8 +21,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ._messages import UNUSABLE_FOLDER, Error
-from ._types import PathName
+from ._messages import BAD_DATA, UNUSABLE_FOLDER, Error
+from ._types import Data, PathName
 
 DIGEST_LENGTH = 16
 KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features", "samples": "teacher.samples"}
@@ -35,6 +35,14 @@ def recorded(run: Path, key: str) -> str:
     pattern = rf'^{section}:\n(?:  .*\n)*?  {name}: (?:"((?:\\.|[^"\\])*)"|(\S+))'
     found = re.search(pattern, file.read_text("utf-8"), re.MULTILINE) if file.is_file() else None
     return re.sub(r"\\(.)", r"\1", found[1] or found[2] or "") if found else ""
+
+
+def read_json(path: Path) -> Data:
+    """None if there is no such file."""
+    try:
+        return json.loads(path.read_bytes()) if path.exists() else None
+    except ValueError as failure:
+        raise Error(f"{path} is damaged; restore it from a copy of the run", BAD_DATA) from failure
 
 
 def stored_input(run: Path, kind: str) -> Path | None:

@@ -12,6 +12,7 @@ import numpy as np
 
 from ._arrays import plain
 from ._codings import CODINGS, Coding, Numbers, Plain
+from ._folder import read_json
 from ._messages import BAD_DATA, Error, listed, warn
 from ._types import Array, Data
 from ._values import from_json
@@ -41,7 +42,7 @@ class Form:
 
     @classmethod
     def read(cls, path: Path) -> Form:
-        stored = json.loads(path.read_text())
+        stored = read_json(path)
         fields = [Field(own["name"], own["label"], CODINGS[own["kind"]](**own["coding"])) for own in stored["fields"]]
         return cls(**stored | {"fields": fields})
 
@@ -66,19 +67,26 @@ class Form:
             return decoded if np.allclose(np.asarray(decoded, float), array, rtol=1e-6, atol=0) else array
         return decoded
 
-    def condition_arrays(self, conditions: Data) -> dict[str, Array]:
-        """Conditions for samples, as `dmd2` takes them. One with a single row holds for all examples."""
+    def condition_arrays(self, conditions: Data, sizes: Mapping[str, list[int]] | None = None) -> dict[str, Array]:
+        """Conditions for samples, as `dmd2` takes them. One with a single row, or just the `sizes` of one, holds for all."""
         wanted = [own for name in self.conditions for own in self.fields if own.name == name]
-        named = by_name(conditions)
-        is_row = isinstance(conditions, (tuple, list)) and len(conditions) == len(wanted) > 1
-        parts = list(conditions) if is_row and not isinstance(conditions[0], (tuple, list)) else in_order(conditions)
+        sizes = sizes or {}
+        labels = [str(from_json(own.label)) for own in wanted] or list(sizes)
+        is_frame_row = hasattr(conditions, "iloc") and conditions.ndim == 1 and set(labels) <= set(map(str, conditions.index))
+        named = dict(conditions.items()) if is_frame_row else by_name(conditions)
+        is_row = isinstance(conditions, (tuple, list)) and len(conditions) == len(labels) > 1
+        is_row = is_row and not isinstance(conditions[0], (tuple, list))
+        is_vector = getattr(conditions, "shape", None) == (len(labels),) and len(labels) > 1
+        parts = list(conditions) if is_row or is_vector else in_order(conditions)
         if named is not None and wanted:
-            parts = _chosen(named, [str(from_json(own.label)) for own in wanted])
+            parts = _chosen(named, labels)
         if len(parts) == len(wanted):
             arrays = {own.name: own.coding.encode(part, own.name) for own, part in zip(wanted, parts, strict=True)}
         else:
             named = named or {f"arr_{number}": part for number, part in enumerate(parts)}
             arrays = {str(name): plain(part, str(name)) for name, part in named.items()}
+        own_sizes = {f"arr_{number}": own for number, own in enumerate(sizes.values())} | dict(sizes)
+        arrays = {name: part[None] if list(part.shape) == own_sizes.get(name) else part for name, part in arrays.items()}
         count = max(map(len, arrays.values()), default=0)
         if count == 0:
             raise Error("the conditions are empty; give a row for each example, or leave them out", BAD_DATA)

@@ -1,7 +1,6 @@
 """What a run has made."""
 
 import html
-import json
 import numbers
 import secrets
 import tempfile
@@ -14,7 +13,7 @@ import numpy as np
 from ._arrays import plain, save
 from ._call import Call, Signature
 from ._earlier import earlier_source
-from ._folder import recorded, stored_input
+from ._folder import read_json, recorded, stored_input
 from ._form import Form, by_name
 from ._graph import Graph
 from ._messages import BAD_DATA, Error, listed, warn
@@ -78,6 +77,7 @@ class Student:
         count: int | None = None,
         conditions: Data = None,
         *,
+        each: int | None = None,
         seed: int | None = UNSTATED_SEED,
         teacher: bool = False,
     ) -> Data:
@@ -90,28 +90,34 @@ class Student:
             count: The number of samples. With conditions, the default is one for each of their rows.
             conditions: A row for each sample, or one for all, by name or in the order that `distil` got. The default
                 takes them from the data. The conditions of pictures are classes or captions.
+            each: In place of `count`, so many samples for each row of the conditions: first all those of the first row.
             seed: The same seed gives the same samples, and so does the default. `None` draws new ones in each call.
             teacher: Draws with the teacher instead, for comparison.
         """
         if count is not None and not (isinstance(count, numbers.Integral) and 1 <= count <= 10_000_000):
             raise Error("count is a whole number from 1 to 10,000,000; give conditions as sample(conditions=...)")
+        if each is not None and (count is not None or conditions is None or not isinstance(each, numbers.Integral) or each < 1):
+            raise Error("each is a whole number from 1; give it with conditions, and without count")
         if seed is not None and not (isinstance(seed, numbers.Integral) and 0 <= seed < 2**64):
             raise Error(f"the seed is a whole number from 0, or None for new examples in each call, not {seed!r}")
         form = self._form()
         with tempfile.TemporaryDirectory() as temporary:
-            output = Path(temporary, "samples.npz")
+            output, file = Path(temporary, "samples.npz"), Path(temporary, "conditions.npz")
             options = [f"--seed={secrets.randbits(63) if seed is None else seed}", *["--teacher"] * teacher]
-            if conditions is not None and (self.run / "latents/transform.json").exists():
-                file = save(form.condition_arrays(conditions), Path(temporary, "conditions.npz"))
-                options.append(f"--conditions={file}")
+            if conditions is not None and (transform := self._json("latents/transform.json")):
+                sizes = {own["name"]: own["sizes"] for own in transform.get("fields", {}).get("conditions", [])}
+                options.append(f"--conditions={save(form.condition_arrays(conditions, sizes), file)}")
             elif conditions is not None:
                 named = by_name(conditions)
                 given = plain(list(named.values()) if named else conditions, "conditions").ravel().tolist()
                 options += self._picture_options(given)
-                count = count or len(given)
-            if count is not None:
-                options.append(f"--examples={count}")
-            command("sample", self.run, f"--output={output}", *options)
+                each = each or (None if count else 1)
+            options += [f"--{name}={value}" for name, value in (("examples", count), ("each", each)) if value]
+            try:
+                command("sample", self.run, f"--output={output}", *options)
+            except Error as failure:
+                text = str(failure).replace(str(file), "the argument conditions")
+                raise Error(text.replace(str(output), f"the samples to {tempfile.gettempdir()}"), failure.code) from None
             with np.load(output) as arrays:
                 samples = form.samples(dict(arrays))
         if seed is UNSTATED_SEED:
@@ -120,7 +126,7 @@ class Student:
             _drawn.add((self.run, teacher))
         return samples
 
-    def save(self, path: PathName, *, named: bool = False) -> None:
+    def save(self, path: PathName, *, named: bool = False, allow_copies: bool = False) -> None:
         """Writes the student for other programs.
 
         Args:
@@ -128,8 +134,10 @@ class Student:
                 `.safetensors` has the weights. `.c` is a C file without dependencies, if dmd2 has trained the teacher.
             named: Gives the ONNX model an input or output for each column or array, with its name and axes, instead
                 of flat rows of numbers. The student of your own model always has that model's axes and conditions.
+            allow_copies: Writes it although the evaluation has found that it copies training examples.
         """
-        command("checkpoint", "export", self.run, "--role=student", f"--output={path}", *["--named"] * named)
+        options = ["--named"] * named + ["--allow-copies"] * allow_copies
+        command("checkpoint", "export", self.run, "--role=student", f"--output={path}", *options)
 
     def load_into(self, model: Module) -> Callable[..., Data]:
         """Replaces the weights of your PyTorch module by the student's, and returns a function that draws samples.
@@ -145,7 +153,7 @@ class Student:
         if not recorded(self.run, "teacher.weights").lower().endswith(".onnx"):
             raise Error("this student is not of a PyTorch module; use sample, or save('student.onnx')")
         with tempfile.TemporaryDirectory() as temporary:
-            self.save(path := Path(temporary, "student.safetensors"))
+            self.save(path := Path(temporary, "student.safetensors"), allow_copies=True)
             with safe_open(path, "pt") as file:
                 weights, metadata = {name: file.get_tensor(name) for name in file.keys()}, file.metadata()
         graph = Graph(self.run / "network.onnx")
@@ -164,7 +172,7 @@ class Student:
         return Signature(model).call(graph.conditions, {})
 
     def _json(self, name: str) -> Data:
-        return json.loads((self.run / name).read_bytes()) if (self.run / name).exists() else None
+        return read_json(self.run / name)
 
     def _form(self) -> Form:
         if stored := stored_input(self.run, "data"):
@@ -180,7 +188,8 @@ class Student:
         """Classes are given by their names or their numbers."""
         if recorded(self.run, "network.textChannels") != "0" or recorded(self.run, "network.type") in PUBLISHED:
             return [f"--prompt={caption}" for caption in conditions]
-        names = self._json("classes.json") or []
+        # Versions up to f0eca60 left the names out of the runs that they kept inside another.
+        names = self._json("classes.json") or self.run.name.startswith("teacher-") and self._json("../classes.json") or []
         labels = [names.index(str(given)) if str(given) in names else given for given in conditions]
         are_numbered = any(name.isdigit() for name in names)
         for given, label in zip(conditions, labels, strict=True):
