@@ -98,15 +98,13 @@ extension Operator {
             let (rows, indices) = try n.indexedRows()
             return try b.gathered(rows, axis: 0, indices)
         },
+        "ScatterElements": { n, _ in try n.scatterElements() },
         "ScatterND": { n, b in
-            _ = try (n.choice("reduction", "none"), n.numbers(1))
+            _ = try n.numbers(1)
             let (rows, indices) = try n.indexedRows()
-            var places = try b.table(rows.sizes[0], \.self)
-            for (update, row) in try (b.numbers(indices) ?? []).enumerated() {
-                places[try place(row.asIndex, among: rows.sizes[0])] = rows.sizes[0] + update
-            }
-            let both = try b.joined([rows, b.reshaped(n[2], [indices.count] + rows.sizes.dropFirst())], axis: 0)
-            return try rows.count == 0 ? n[0] : b.reshaped(b.selected(both, axis: 0, places), n[0].sizes)
+            let places = try (b.numbers(indices) ?? []).map { try place($0.asIndex, among: rows.sizes[0]) }
+            let updates = try b.reshaped(n[2], [indices.count] + rows.sizes.dropFirst())
+            return try b.reshaped(n.scattered(updates, into: rows, axis: 0, places), n[0].sizes)
         },
         "OneHot": { n, b in
             let (hot, values) = (
@@ -210,6 +208,39 @@ extension Operator {
         return try builder.reshaped(builder.selected(builder.reshaped(x, [x.count]), axis: 0, places), indices.sizes)
     }
 
+    private func scatterElements() throws -> View {
+        let (x, indices, updates, axis) = (try self[0], try self[1], try self[2], try axis(or: 0))
+        let others = x.sizes.indices.filter { $0 != axis }
+        try require(
+            indices.rank == x.rank && indices.sizes == updates.sizes
+                && others.allSatisfy { indices.sizes[$0] <= x.sizes[$0] },
+            "the sizes \(indices.sizes) do not fit \(x.sizes)")
+        if indices.count == 0 { return x }
+        // An assignment to whole slices, as in y[:, 0] = 1, needs a table for only one axis.
+        let areSlices = others.allSatisfy {
+            indices.sizes[$0] == x.sizes[$0] && (x.sizes[$0] == 1 || indices.strides.steps[$0] == 0)
+        }
+        let line = areSlices ? try builder.numbers(others.reduce(indices) { $0.sliced($1, 0..<1) }) : nil
+        let places = try (line ?? numbers(1)).map { try place($0.asIndex, among: x.sizes[axis]) }
+        if line != nil { return try scattered(updates, into: x, axis: axis, places) }
+        let (steps, ownSteps) = (Strides(x.sizes).steps, Strides(indices.sizes).steps)
+        let flatPlaces = places.enumerated().map { element, place in
+            others.reduce(place * steps[axis]) { $0 + element / ownSteps[$1] % indices.sizes[$1] * steps[$1] }
+        }
+        let flat = try [updates, x].map { try builder.reshaped($0, [$0.count]) }
+        return try builder.reshaped(scattered(flat[0], into: flat[1], axis: 0, flatPlaces), x.sizes)
+    }
+
+    /// Puts the slices of `updates` at `places` of an axis of `x`, or adds them there, as the attribute `reduction` says.
+    private func scattered(_ updates: View, into x: View, axis: Int, _ places: [Int]) throws -> View {
+        let (adds, length) = (try choice("reduction", "none", "add") == "add", x.sizes[axis])
+        if x.count == 0 || places.isEmpty { return x }
+        if adds { return try builder.map(.add, x, builder.selected(updates, axis: axis, places, targetLength: length)) }
+        var sources = try builder.table(length, \.self)
+        for (update, place) in places.enumerated() { sources[place] = length + update }
+        return try builder.selected(builder.joined([x, updates], axis: axis), axis: axis, sources)
+    }
+
     /// The first input with its indexed axes joined, and the second as places along that one.
     private func indexedRows() throws -> (rows: View, indices: View) {
         let (x, tuples) = (try self[0], try self[1])
@@ -259,30 +290,43 @@ extension Operator {
         return x
     }
 
-    /// Cubic convolution (Keys 1981) of the four neighbours of each source. The ends of the axis repeat.
-    private func cubic(_ x: View, axis: Int, at sources: [Double]) throws -> View {
-        let a = try node.number("cubic_coeff_a", or: -0.75)
-        func weight(_ d: Double) -> Double {
+    /// The mean of the neighbours of each source, weighted by a triangle or by cubic convolution (Keys 1981). The filter is
+    /// `stretch` times as wide as usual. The ends of the axis repeat, unless the node excludes what lies outside.
+    private func filtered(_ x: View, axis: Int, at sources: [Double], isCubic: Bool, stretch: Double) throws -> View {
+        let (a, size) = (try node.number("cubic_coeff_a", or: -0.75), x.sizes[axis])
+        let (reach, excludes) = (isCubic ? 2.0 : 1, try node.integer("exclude_outside") == 1)
+        func weight(of place: Int, for source: Double) -> Double {
+            let d = abs(Double(place) - source) / stretch
+            if d >= reach || excludes && !(0..<size).contains(place) { return 0 }
             let (near, far): (Double, Double) = ((a + 2) * d - a - 3, (d - 5) * d + 8)
-            return d <= 1 ? near * d * d + 1 : a * (far * d - 4)
+            return !isCubic ? 1 - d : d <= 1 ? near * d * d + 1 : a * (far * d - 4)
         }
-        return try (-1...2).reduce(builder.filled(0)) { sum, offset in
-            let places = sources.map { $0.rounded(.down) + Double(offset) }
-            let neighbours = try builder.selected(
-                x, axis: axis, places.map { min(max(0, $0.asIndex), x.sizes[axis] - 1) })
-            let weights = try builder.along(axis, of: x, zip(places, sources).map { weight(abs($0 - $1)) })
+        let side = (reach * stretch).rounded(.up).asIndex
+        let taps = try builder.table(2 * side) { tap -> (places: [Int], weights: [Double]) in
+            let places = try builder.table(sources.count) { sources[$0].rounded(.down).asIndex + tap + 1 - side }
+            return (places, zip(places, sources).map(weight))
+        }
+        let totals = sources.indices.map { target in taps.reduce(0.0) { $0 + $1.weights[target] } }
+        return try taps.reduce(builder.filled(0)) { sum, tap in
+            let neighbours = try builder.selected(x, axis: axis, tap.places.map { min(max(0, $0), size - 1) })
+            let weights = try builder.along(axis, of: x, zip(tap.weights, totals).map { $0 / $1 })
             return try builder.map(.add, sum, builder.map(.multiply, neighbours, weights))
         }
     }
 
     private func resize() throws -> View {
         var x = try self[0]
-        try refuse("antialias", "exclude_outside")
         _ = try choice("keep_aspect_ratio_policy", "stretch")
         let mode = try choice("mode", "nearest", "linear", "cubic")
         let rounding = try choice("nearest_mode", "round_prefer_floor", "round_prefer_ceil", "floor", "ceil")
         let grid = try choice(
             "coordinate_transformation_mode", "half_pixel", "pytorch_half_pixel", "asymmetric", "align_corners")
+        let antialiases = try node.integer("antialias") == 1
+        // With aligned corners, PyTorch's filter is not the one that it exports.
+        try require(
+            !antialiases || mode != "nearest" && grid.hasSuffix("half_pixel"),
+            "dmd2 knows antialias only for linear and cubic, without align_corners")
+        let isFiltered = antialiases || mode == "cubic"
         let (axes, hasSizes) = (try axes(inputs.count) ?? Array(x.sizes.indices), optional(3) != nil)
         let given = try numbers(hasSizes ? 3 : 2)
         try require(given.count == axes.count && x.count > 0, "its sizes do not fit \(axes.count) axes")
@@ -307,13 +351,14 @@ extension Operator {
                     case "pytorch_half_pixel" where length == 1: 0.0
                     default: (Double(target) + 0.5) / scale - 0.5
                     }
-                return mode == "cubic" ? source : min(max(0, Double(Float(source))), size - 1)
+                return isFiltered ? source : min(max(0, Double(Float(source))), size - 1)
             }
             func rounded(_ rule: FloatingPointRoundingRule, adding shift: Double = 0) throws -> View {
                 try builder.selected(x, axis: axis, sources.map { ($0 + shift).rounded(rule).asIndex })
             }
-            if mode == "cubic" {
-                x = try cubic(x, axis: axis, at: sources)
+            if isFiltered {
+                let stretch = antialiases ? max(1, 1 / scale) : 1
+                x = try filtered(x, axis: axis, at: sources, isCubic: mode == "cubic", stretch: stretch)
             } else if mode == "linear" {
                 let (low, shares) = (
                     try rounded(.down), try builder.along(axis, of: x, sources.map { $0 - $0.rounded(.down) })
