@@ -256,6 +256,10 @@ extension RunConfiguration: ConfigurationFile {
             "true = refuse an ONNX teacher whose stated prediction and schedule do not fit the data; false = warn",
             mayChangeOnResume: true, binding: .never, before: true),
         ConfigurationKey(
+            "teacher.ignoresAdapters", \.teacher.ignoresAdapters, .any,
+            "true = distil the weights under the LoRA layers that a teacher still has; false = refuse such a teacher",
+            mayChangeOnResume: true, binding: .never, before: false),
+        ConfigurationKey(
             "teacher.steps", \.teacher.steps, .atLeast(1), "training steps", binding: .never),
         ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "examples per batch, over all ranks"),
         ConfigurationKey(

@@ -34,7 +34,7 @@ extension SafetensorsFile {
         }
         return (
             "\(path) still has the LoRA layers of PEFT, and only the weights under them are read",
-            "that is right if fuse_lora() came before saving; if not, call it and save again"
+            "to include them, save the model again after fuse_lora() and unload_lora_weights()"
         )
     }
 

@@ -58,9 +58,10 @@ package struct ModelFolder: Sendable {
     }
 
     /// What people should know about a folder that works, but may not be what they meant.
-    package var doubts: [(fact: String, advice: String)] {
-        let adapters = weightPaths.lazy.compactMap { try? SafetensorsFile(weights: $0).doubtAboutAdapters }.first
-        return [pipeline.doubt, adapters].compactMap(\.self)
+    package var doubts: [(fact: String, advice: String)] { [pipeline.doubt, doubtAboutAdapters].compactMap(\.self) }
+
+    package var doubtAboutAdapters: (fact: String, advice: String)? {
+        weightPaths.lazy.compactMap { try? SafetensorsFile(weights: $0).doubtAboutAdapters }.first
     }
 
     /// True if the path is a folder of this format, even if the model is not supported or files are missing.

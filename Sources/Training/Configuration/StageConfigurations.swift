@@ -22,6 +22,9 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// True if a run does not begin with a teacher from an ONNX file that fails the ``ConventionCheck``.
     package var mustFitData = true
 
+    /// True if a run may begin with weights that still have PEFT's adapters beside them, which it does not read.
+    package var ignoresAdapters = false
+
     /// Updates.
     package var steps = 1500
 

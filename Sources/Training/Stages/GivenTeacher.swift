@@ -100,6 +100,17 @@ extension RunConfiguration {
         } ?? file?.doubtAboutAdapters
     }
 
+    /// Throws if a run would distil its teacher without the adapters that were saved with it, and nobody has asked for that.
+    package func checkAdapters() throws(TeacherFileError) {
+        guard teacher.isGiven, !teacher.ignoresAdapters,
+            let doubt = teacher.model?.doubtAboutAdapters
+                ?? (try? SafetensorsFile(weights: teacher.weights))?.doubtAboutAdapters
+        else { return }
+        let other = "if they are fused already or unwanted, set teacher.ignoresAdapters to true"
+        throw .unusableFolder(
+            .otherForm(path: teacher.weights, cure: "may lose its adapters: \(doubt.fact); \(doubt.advice); \(other)"))
+    }
+
     private static func inFolder<Result>(
         _ body: () throws(ModelFolderError) -> Result
     ) throws(TeacherFileError) -> Result {
