@@ -32,6 +32,9 @@ struct ConventionCheck {
     /// Factors between the deviations of samples and data: the most that a weak teacher has, and a good one.
     private static let widestSpread = 1.65, closeSpread = 1.3
 
+    /// A network that has learnt nothing scores about 1 under some convention. So only a lower score shows that one is right.
+    private static let convincingScore = 0.95
+
     private var stated: Preconditioning { teacher.denoiser.preconditioning }
     private var count: Int { min(data.count, max(isLarge ? 8 : 16, 4096 / data.elementCount)) }
 
@@ -65,9 +68,16 @@ struct ConventionCheck {
             "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network; \(moments)"
         let proposal = "\(other.convention.keys) give \(NumberText.figure(other.score))"
         let general =
-            "check both keys (a schedule of your own is given by its betas), and that weights and data are those of its training"
+            "check these keys, the form of the time, and that weights and data are those of its training; a schedule of your own "
+            + "is given by its betas, and a time that time= cannot describe needs a small module that wraps the model"
+        let cure =
+            !otherFits
+            ? general
+            : other.score < Self.convincingScore
+                ? "\(proposal), and are likely right"
+                : "\(proposal), but so can a network that has learnt nothing; \(general)"
         guard areAlike, own < Self.clearFactor * min(1, other.score) else {
-            return failed(fact, otherFits ? "\(proposal), and are likely right" : general)
+            return failed(fact, cure)
         }
         return otherFits || !areClose
             ? Finding(.warning, "teacher", fact, advice: otherFits ? "check them, since \(proposal)" : general)
@@ -81,7 +91,9 @@ struct ConventionCheck {
             "with \(stated.keys), the teacher's denoising error is \(NumberText.figure(own)) times that of a formula without a network; its samples have \(spread(of: data).text)"
         return own < Self.clearFactor
             ? Finding(.ok, "teacher", fact)
-            : Finding(.failed, "teacher", fact, advice: "check both keys, and the strength of any guidance")
+            : Finding(
+                .failed, "teacher", fact,
+                advice: "check these keys, the form of the time, and the strength of any guidance")
     }
 
     /// The formula that gives the data the moments of the samples, if the stated convention is the best one then.
@@ -159,13 +171,19 @@ struct ConventionCheck {
                 predictions.map { Preconditioning(prediction: $0, schedule: schedule, sigmaData: 0.5) }
             }
         }
-        return conventions.map { ($0, score($0, data)) }.reduce((stated, .infinity)) { $1.1 < $0.1 ? $1 : $0 }
+        // Besides EDM's 0.5, this is the usual choice.
+        let unitData = Preconditioning(prediction: .edm, schedule: .karras, sigmaData: 1)
+        return (conventions + [unitData]).map { ($0, score($0, data)) }.reduce((stated, .infinity)) {
+            $1.1 < $0.1 ? $1 : $0
+        }
     }
 }
 
 extension Preconditioning {
     fileprivate var keys: String {
-        "network.prediction \(prediction.rawValue) and network.noiseSchedule \"\(schedule.name)\""
+        "network.prediction \(prediction.rawValue)"
+            + (prediction == .edm ? ", network.sigmaData \(NumberText.figure(Double(sigmaData)))" : "")
+            + " and network.noiseSchedule \"\(schedule.name)\""
     }
 }
 
@@ -211,8 +229,9 @@ extension RunConfiguration {
         }
     }
 
-    /// Makes that check before a run begins, and returns what to tell the user. Throws if it fails.
+    /// Makes that check and that for adapters before a run begins, and returns what to tell the user. Throws if one fails.
     package func checkConvention(fresh: Bool) throws -> [String] {
+        if fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).configuration) { try checkAdapters() }
         guard fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).graph), let finding = conventionFinding else {
             return []
         }
