@@ -280,10 +280,17 @@ package struct Recipe {
             try cost.check(run, seconds: budget.seconds)
         }
         guard run.teacher.isONNX, !run.needsSingleSteps, run.kind is any ArrayKind,
-            givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"]),
+            givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"])
+        else { return cost }
+        guard
             let choice = SamplerChoice(
                 run, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
-        else { return cost }
+        else {
+            draft.notes.append(
+                "chose the sampler \(run.teacher.sampler.rawValue) without a trial, for which the minutes or the examples are too few; "
+                    + "if the teacher needs another, set teacher.sampler")
+            return cost
+        }
         let best = try choice.best(for: examples, observables)
         draft.set("with it, the teacher's samples were nearest to the data") {
             ($0.teacher.sampler, $0.evaluate.teacherHeunSteps) = best

@@ -65,12 +65,19 @@ package struct SamplerChoice {
     }
 
     /// The place of the winner, given the distances of the same groups of samples for each candidate.
+    ///
+    /// A sampler that fails in some groups makes the gains scatter as much as it raises them. So their variance counts at most as
+    /// that between two samplers like the challenger.
     package static func nearest(_ distances: [[Double]]) -> Int {
-        distances.indices.reduce(0) { best, other in
-            let gains = zip(distances[best], distances[other]).map(-)
-            let (count, mean) = (Double(gains.count), gains.reduce(0, +) / Double(gains.count))
-            let variance = gains.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / (count - 1)
-            return mean == .infinity || mean > clearErrors * (variance / count).squareRoot() ? other : best
+        func moments(_ values: [Double]) -> (mean: Double, variance: Double) {
+            let mean = values.reduce(0, +) / Double(values.count)
+            return (mean, values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(values.count - 1))
+        }
+        return distances.indices.reduce(0) { best, other in
+            let gain = moments(zip(distances[best], distances[other]).map(-))
+            let variance = min(gain.variance, 2 * moments(distances[other]).variance)
+            let error = (variance / Double(distances[other].count)).squareRoot()
+            return gain.mean == .infinity || gain.mean > clearErrors * error ? other : best
         }
     }
 }

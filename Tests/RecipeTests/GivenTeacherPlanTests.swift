@@ -48,6 +48,9 @@ struct GivenTeacherPlanTests {
         let (usual, lucky, better): ([Double], [Double], [Double]) = ([5, 7, 6, 8], [6, 4, 7, 7], [4, 6.1, 5, 6.9])
         #expect(
             SamplerChoice.nearest([usual, lucky]) == 0 && SamplerChoice.nearest([usual, lucky, better, usual]) == 2)
+        #expect(
+            SamplerChoice.nearest([[5, 7, 600, 800], usual]) == 1
+                && SamplerChoice.nearest([usual, [5, 7, 600, 800]]) == 0)
         let broken = usual.map { $0 * .infinity }
         #expect(SamplerChoice.nearest([broken, usual, broken]) == 1)
     }

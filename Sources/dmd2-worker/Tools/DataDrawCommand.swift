@@ -65,6 +65,13 @@ struct DataDrawCommand: ParsableCommand {
         var display = StepsDisplay()
         try data.write(count: count, to: output) { display.show("samples of the teacher", step: $0, of: count) }
         display.finish()
+        if !given.contains("teacher.sampler") {
+            StandardError.write(
+                line:
+                    "without real data no samplers can be compared, so the teacher has drawn with \(draft.teacher.sampler.rawValue); "
+                    + "if it needs a stochastic one, set teacher.sampler to ancestral or predictorCorrector",
+                from: "dmd2")
+        }
         print(
             "\(output): \(NumberText.count(count)) samples, \(counted(data.sampler.networkCalls, "network call")) each")
     }
