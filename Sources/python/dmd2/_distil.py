@@ -10,7 +10,7 @@ from ._inputs import Inputs, is_path
 from ._messages import Error, listed
 from ._parquet import parquet_files, read_parquet
 from ._programs import assignments, command
-from ._schedule import schedule_text
+from ._schedule import training_keys
 from ._student import Student
 from ._types import Data, Module, PathName
 
@@ -63,7 +63,7 @@ def distil(
             dictionary or a file, give the names of columns. Otherwise give an array with a row for each example, a
             tuple of such arrays in the order of the model's arguments, or a dictionary with their names.
         prediction: What the model returns: `epsilon`, `v`, `x0`, `score`, `flow`, `reverseFlow`, `edm` or `denoiser`.
-            Messages call it `network.prediction`.
+            The default is what a scheduler of diffusers records. Messages call it `network.prediction`.
         schedule: The noise schedule of the model's training: `ddpm`, `cosine`, `stableDiffusion`, `flow` or `karras`,
             with parameters as in `"cosine steps=200 time=fraction"`. An array of betas or a scheduler of diffusers
             works too. The default is the usual one for the prediction. Messages call it `network.noiseSchedule`.
@@ -71,7 +71,7 @@ def distil(
             student learns it, and needs no second pass. Messages call it `distil.teacherGuidance`.
         unconditional: What stood for no condition in the model's training: a number such as the label -1, or an array
             such as the embedding of an empty prompt. With several conditions, give a dictionary of those that change.
-            Messages call it `network.unconditional`.
+            It may also hold `None` for one, or a flag of the model. Messages call it `network.unconditional`.
         guided_times: The range of the model's time in which guidance holds. Messages call it `network.guidedTimes`.
         mask: The name of a condition that is 1 for the entries to generate, and 0 for padding, gaps and known entries.
             The model gets it only if it has an argument of this name. Messages call it `data.mask`.
@@ -97,11 +97,11 @@ def distil(
         data = read_parquet(data, parts)
     settings = dict(settings or {})
     inputs = Inputs(model, data, conditions, features, unconditional, shape, samples, minutes, progress)
-    _check_arguments(inputs, prediction, settings)
+    stated = training_keys(schedule, prediction)
+    _check_arguments(inputs, stated["network.prediction"], settings)
     if not all(name is None or isinstance(name, str) for name in (mask, known)):
         raise Error("mask and known are names of conditions, as in conditions={'gaps': gaps}, mask='gaps'")
-    stated = guidance_keys(guidance, unconditional, guided_times, has_model=model is not None)
-    stated |= {"network.prediction": prediction, "network.noiseSchedule": schedule_text(schedule)}
+    stated |= guidance_keys(guidance, unconditional, guided_times, has_model=model is not None)
     stated |= {"data.mask": mask, "data.known": known}
     with Folder.opened(folder, fresh) as home:
         keys = inputs.keys(home, {key: value for key, value in stated.items() if value is not None} | settings)

@@ -14,6 +14,7 @@ from ._arrays import plain
 from ._codings import CODINGS, Coding, Numbers, Plain
 from ._folder import read_json
 from ._messages import BAD_DATA, Error, listed, warn
+from ._nests import entries
 from ._types import Array, Data
 from ._values import from_json
 
@@ -111,7 +112,7 @@ def in_order(conditions: Data) -> list[Data]:
 
 
 def _chosen(named: Mapping[Data, Data], wanted: list[str]) -> list[Data]:
-    given = {str(name): part for name, part in named.items()}
+    given = entries(named, wanted)
     if not given.keys() >= set(wanted):
         raise Error(f"the call has {listed(given)}, but the student's conditions are {listed(wanted)}", BAD_DATA)
     if others := [name for name in given if name not in wanted]:

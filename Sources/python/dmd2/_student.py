@@ -132,6 +132,7 @@ class Student:
         Args:
             path: Its ending chooses the format. `.onnx` is a model that turns noise and conditions into samples, and
                 `.safetensors` has the weights. `.c` is a C file without dependencies, if dmd2 has trained the teacher.
+                Without an ending, the student of a diffusers folder becomes such a folder.
             named: Gives the ONNX model an input or output for each column or array, with its name and axes, instead
                 of flat rows of numbers. The student of your own model always has that model's axes and conditions.
             allow_copies: Writes it although the evaluation has found that it copies training examples.
@@ -150,15 +151,15 @@ class Student:
         """
         from safetensors import safe_open
 
-        if not recorded(self.run, "teacher.weights").lower().endswith(".onnx"):
-            raise Error("this student is not of a PyTorch module; use sample, or save('student.onnx')")
+        if (kind := recorded(self.run, "network.type")) not in ("onnx", "unet2d"):
+            raise Error("this student is not of a PyTorch module or a UNet2DModel; use sample or save")
         with tempfile.TemporaryDirectory() as temporary:
             self.save(path := Path(temporary, "student.safetensors"), allow_copies=True)
             with safe_open(path, "pt") as file:
                 weights, metadata = {name: file.get_tensor(name) for name in file.keys()}, file.metadata()
-        graph = Graph(self.run / "network.onnx")
-        load_weights(model, weights, graph)
-        return sampler(model, self._call(model, graph), metadata, self._form().conditions)
+        load_weights(model, weights, graph := Graph(self.run / "network.onnx") if kind == "onnx" else None)
+        call = self._call(model, graph) if graph else Call(["class_labels"] * ("class_embedding.weight" in weights))
+        return sampler(model, call, metadata, self._form().conditions)
 
     def _call(self, model: Module, graph: Graph) -> Call:
         """The teacher's own file tells it. The run's copy has no metadata, so without that file only names do."""
