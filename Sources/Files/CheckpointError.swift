@@ -51,7 +51,7 @@ package enum CheckpointError: Error, Sendable, Equatable, CustomStringConvertibl
         case .noAverage(let path, let network):
             "\(path) has only the trained weights of the \(network), not their moving average; use --raw"
         case .locked(let path, let owner):
-            "run folder in use: \(path) is locked by \(owner); stop that run with `dmd2 stop`, or choose another run.folder"
+            "run folder in use: \(path) is locked by \(owner); choose another run.folder, or stop that run with dmd2 stop \(path.parentFolder.pathForShell)"
         case .noLocks(let path, let reason):
             "cannot lock \(path), because its file system has no locks (\(reason)): set run.folder to a folder on another disk, "
                 + "or have this one mounted with locks (Lustre: option flock; NFS: lockd must run)"

@@ -39,6 +39,9 @@ struct SuperviseCommand: ParsableCommand {
     @Flag(help: "Continue the run in the run folder, even if these options would start it over.")
     var goOn = false
 
+    @Flag(help: "The configuration is what --minutes has chosen; store it in the run folder.")
+    var chosen = false
+
     func run() throws {
         CoreBinding.switchOff()
         StandardStream.outliveReaders()
@@ -49,36 +52,45 @@ struct SuperviseCommand: ParsableCommand {
         let check = try RunCheck(asking: arguments + (goOn ? ["--go-on"] : []))
         var configuration = try RunSettings.parse(yaml: check.configuration, fileName: options.config)
         let fresh = !goOn && options.run.beginsAgain(configuration)
-        if fresh { EarlierLaunch.end(in: RunFolderLayout(configuration.run.folder)) }
+        let layout = RunFolderLayout(configuration.run.folder)
+        // A run that begins again from its own choices keeps them.
+        let bringsChoices = chosen || options.config.isSame(as: layout.choices)
+        let choices = bringsChoices ? RunChoices(in: RunFolderLayout(options.config.parentFolder)) : nil
         let hosts = HostDiscovery(configuration.launch)
         // The first look-up must succeed; later ones may fail.
         let found = try hosts?.find()
-        let ownKeys = RunFolderLayout(configuration.run.folder).ownKeys
-        if let found { configuration.coordinator = configuration.coordinator.completed(for: found, ownKeys: ownKeys) }
+        if let found { configuration.coordinator = configuration.coordinator.completed(for: found) }
+        let ownKeys = layout.ownKeys
+        if configuration.coordinator.keys.isEmpty { configuration.coordinator.keys = ownKeys }
         let makesKeys = configuration.coordinator.keys == ownKeys
+        let endpoint = try Endpoint(configuration.coordinator.endpoint)
         // Only the ranks of another machine can see its disk.
         let nodeFolder = hosts == nil ? NodeFolder(configuration.checkpoints, machine: ThisMachine.name) : nil
         try nodeFolder?.check()
         let launch = try LaunchPlan(
             configuration: configuration, check,
-            workerArguments: workerArguments(check, keys: makesKeys ? ownKeys : nil))
+            workerArguments: workerArguments(
+                check, config: chosen ? layout.choices : options.config, keys: makesKeys ? ownKeys : nil))
         // The ranks would notice a fault in their keys only after their start.
-        if hosts == nil { _ = try configuration.coordinator.keyFolder?.clientKeys(.worker) }
-        // A start that fails should leave no files, so the folder comes last, unless the socket's keys are in it.
+        if hosts == nil, !makesKeys { _ = try configuration.coordinator.keyFolder?.clientKeys(.worker) }
+        // A start that fails should leave no files, so the folder comes last. If the socket's keys are in it, the port is only tried.
+        if makesKeys, endpoint.isLoopback { _ = try RouterSocket(Context(), bindingTo: endpoint) }
         let early: RouterSocket? = makesKeys ? nil : try Self.socket(configuration, fresh: fresh)
         let server = try statusServer(configuration.coordinator)
         try nodeFolder?.make()
-        let folder = try OwnedRunFolder(configuration, recording: check.configuration, fresh: fresh)
+        let folder = try OwnedRunFolder(configuration, check, choices: choices, fresh: fresh) {
+            EarlierLaunch.end(in: layout)
+        }
+        check.readers.limitNewFiles()
+        if chosen, !goOn { StandardError.write(line: "\(layout.choices) has these choices", from: "dmd2") }
         if makesKeys {
             try KeyFolder(ownKeys).createIfUnusable()
-            tell("other machines can connect, with the keys in \(ownKeys)")
+            if !endpoint.isLoopback { tell("other machines can connect, with the keys in \(ownKeys)") }
         }
         let socket = try early ?? Self.socket(configuration, fresh: fresh)
         if options.run.fresh, !fresh, !goOn { tell("--fresh was for the first start of this job; the run continues") }
         check.notices.forEach(tell)
-        if let steps = check.outgrownTeacherSteps, let notice = try folder.makeRoom(forTeacherAfter: steps) {
-            tell(notice)
-        }
+        if let notice = try check.outgrown.flatMap(folder.makeRoom) { tell(notice) }
         let program = try CoordinatorProgram(
             configuration: configuration, hosts: hosts, folder: folder, launch: launch, socket: socket, server: server,
             finishesStop: goOn)
@@ -89,6 +101,9 @@ struct SuperviseCommand: ParsableCommand {
                     + "and \(CoordinatorConfiguration.reachAdvice)")
         }
         let (status, message) = try program.run()
+        // Nobody else has a copy of these keys, and the folder may be handed on.
+        if makesKeys, endpoint.isLoopback { try? AtomicFile.remove(ownKeys) }
+        withExtendedLifetime(folder) {}
         if status != .done { throw CommandFailure(status, "\(configuration.run.name): \(message)") }
     }
 
@@ -116,10 +131,10 @@ struct SuperviseCommand: ParsableCommand {
 
     /// The workers read the same configuration, and find the same teacher or end. They never begin again from the
     /// start, because this program has done that already.
-    private func workerArguments(_ check: RunCheck, keys: String?) -> [String] {
+    private func workerArguments(_ check: RunCheck, config: String, keys: String?) -> [String] {
         var run = options.run
         run.fresh = false
         run.overrides.assignments += check.workerSettings + (keys.map { ["coordinator.keys=\($0.yaml)"] } ?? [])
-        return run.arguments(path: options.config, upTo: options.lastStage.until)
+        return run.arguments(path: config, upTo: options.lastStage.until)
     }
 }

@@ -64,6 +64,7 @@ struct WorkerCommand: ParsableCommand {
             if !ControlEnvironment.hasCoordinator { try communicator.finish() }
             throw error
         }
+        limitNewFiles(of: configuration)
         func fail(_ error: any Error) -> Never {
             let failure = RankFailure(error)
             control.failed(failure.status, reason: failure.reason)
@@ -82,6 +83,11 @@ struct WorkerCommand: ParsableCommand {
         } catch {
             fail(error)
         }
+    }
+
+    /// A rank writes files that are as private as the run. Call this once the run has its folder.
+    private func limitNewFiles(of configuration: RunConfiguration) {
+        RunFolderLayout(configuration.run.folder).readers(at: configuration.run.folder).limitNewFiles()
     }
 
     private func makeWorker(
@@ -136,11 +142,10 @@ struct WorkerCommand: ParsableCommand {
                 ranksHere: ranksHere ?? communicator.size,
                 dataBytes: configuration.kind.dataBytes(of: try configuration.kind.open()))
             try configuration.checkConvention(fresh: fresh).forEach(Self.say)
-            let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh)
+            let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh, readers: configuration.readers)
+            limitNewFiles(of: configuration)
             lengths.notices.forEach(Self.say)
-            if let steps = lengths.outgrownTeacherSteps, let notice = try folder.makeRoom(forTeacherAfter: steps) {
-                Self.say(notice)
-            }
+            if let notice = try lengths.outgrown.flatMap(folder.makeRoom) { Self.say(notice) }
             control = try InProcessControl(owning: folder, rankCount: communicator.size)
         } catch {
             _ = try communicator.broadcast(value: -RankFailure(error).status.rawValue)

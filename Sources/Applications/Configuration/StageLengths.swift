@@ -1,6 +1,6 @@
 import DMDDiffusion
 import DMDFiles
-import DMDRuns
+package import DMDRuns
 import DMDTensors
 package import DMDTraining
 
@@ -12,8 +12,8 @@ package struct StageLengths {
     package private(set) var overrides: [String] = []
     /// What the user should know: a line for each changed length.
     package private(set) var notices: [String] = []
-    /// The steps of the teacher, if it trains longer now. What was made with it must make room.
-    package private(set) var outgrownTeacherSteps: Int?
+    /// The teacher if it trains longer now, or else the finished student if that does.
+    package private(set) var outgrown: Outgrown?
 
     private typealias Length = (
         key: String, stage: RunStage, value: WritableKeyPath<RunConfiguration, Int>,
@@ -55,8 +55,12 @@ package struct StageLengths {
                     "\(length.key) is \(wanted) now, \(before) before: \(length.stage.rawValue) goes on after \(done), with a "
                         + "learning rate of \(rate(configuration)) instead of \(rate(earlier)); it falls to 0 over the last "
                         + "\(configuration[keyPath: length.schedule].decayUpdates)")
-                if length.stage == .teacher, wanted > done { outgrownTeacherSteps = done }
+                if length.stage == .teacher, wanted > done { outgrown = .teacher(steps: done) }
             }
+        }
+        let updates = layout.savedUpdates(of: .distil)
+        if outgrown == nil, configuration.distil.studentUpdates > updates, layout.hasCompleted(.distil) {
+            outgrown = .student(updates: updates)
         }
     }
 

@@ -128,7 +128,7 @@ struct ModelCard {
 
             ## Draw with dmd2
 
-                dmd2 sample \(name) --prompt "\(usage.prompt)" --output picture.png
+                dmd2 sample \(name.pathForShell) --prompt "\(usage.prompt)" --output picture.png
 
             ## Licence
 

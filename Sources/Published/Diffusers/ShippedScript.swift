@@ -1,3 +1,4 @@
+import DMDFiles
 import Foundation
 
 /// A script that comes with the programs, for messages that tell people to run it.
@@ -13,13 +14,5 @@ package enum ShippedScript: String, Sendable {
             ["share/dmd2/scripts", "scripts"].map { folder.appending(path: "\($0)/\(rawValue)").path }
         }
         return (paths.first(where: FileManager.default.fileExists) ?? "/usr/share/dmd2/scripts/\(rawValue)").forShell
-    }
-}
-
-extension String {
-    /// A path as a shell reads it.
-    var forShell: String {
-        let isPlain = allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-+=:,@%".contains($0)) }
-        return isPlain ? self : "'" + replacing("'", with: "'\\''") + "'"
     }
 }

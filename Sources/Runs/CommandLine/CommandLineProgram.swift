@@ -50,7 +50,11 @@ package struct CommandLineProgram {
             !word.hasPrefix("-"), word != "help"
         else { return nil }
         let names = commands.map { $0.configuration }.filter(\.shouldDisplay).compactMap(\.commandName)
-        guard let next = commands.first(where: { $0.configuration.commandName == word }) else {
+        guard
+            let next = commands.first(where: {
+                $0.configuration.commandName == word || $0.configuration.aliases.contains(word)
+            })
+        else {
             let cure =
                 nearest(to: word, among: names).map { "did you mean \($0)?" }
                 ?? "the commands are \(names.joined(separator: ", "))"

@@ -10,7 +10,7 @@ extension RunFolder {
         return try RunStage.inOrder(stages).flatMap { stage in
             let store = layout.checkpoints(of: stage)
             let best = try store.best()?.manifest.step
-            return try store.inspectAll(hashingContent: hashingContent).reversed()
+            return try store.inspectRemaining(hashingContent: hashingContent)
                 .map { CheckpointLine(stage: stage, $0, best: best, hashed: hashingContent) }
         }
     }
@@ -28,9 +28,21 @@ extension RunFolder {
     package func nodeCheckpoints() throws -> [CheckpointLine] {
         let stages = (try? FileManager.default.contentsOfDirectory(atPath: layout.nodeCheckpoints)) ?? []
         return try RunStage.inOrder(stages).flatMap { stage in
-            try layout.nodeCheckpoints(of: stage).inspectAll(hashingContent: false).reversed()
+            try layout.nodeCheckpoints(of: stage).inspectRemaining(hashingContent: false)
                 .map { CheckpointLine(stage: stage, $0, best: nil, hashed: false) }
         }
+    }
+}
+
+extension CheckpointStore {
+    /// Judges the checkpoints, oldest first. Leaves out those that a live run removes meanwhile, and starts again if that is all.
+    fileprivate func inspectRemaining(hashingContent: Bool) throws(CheckpointError) -> [CheckpointInspection] {
+        let all = try inspectAll(hashingContent: hashingContent)
+        let published = try publishedSteps()
+        let remaining = all.reversed().filter {
+            if case .rejected(let rejected) = $0 { published.contains(rejected.step) } else { true }
+        }
+        return remaining.isEmpty && !all.isEmpty ? try inspectRemaining(hashingContent: hashingContent) : remaining
     }
 }
 

@@ -1,4 +1,5 @@
 package import DMDCoordination
+import DMDFiles
 import Foundation
 
 extension RunFolder {
@@ -6,7 +7,7 @@ extension RunFolder {
     package var noCoordinator: CommandFailure {
         let problem =
             FileManager.default.fileExists(atPath: layout.configuration)
-            ? "the run is not live; continue it with dmd2 run \(path)"
+            ? "the run is not live; continue it with dmd2 run \(path.pathForShell)"
             : "there is no run; start one with dmd2 run CONFIG"
         return CommandFailure(.unavailable, "\(path): \(problem)")
     }

@@ -86,8 +86,7 @@ package struct RunSettings: ConfigurationFile {
         ),
         ConfigurationKey(
             "coordinator.keys", \.coordinator.keys, .any,
-            "folder of encryption keys (CURVE) from dmd2 keys; empty = none on one machine, while a run on "
-                + "several creates its own", files: []),
+            "folder of encryption keys (CURVE) from dmd2 keys; empty = the run creates its own", files: []),
         ConfigurationKey(
             "coordinator.address", \.coordinator.address, .hostOrEmpty,
             "host name or address at which workers reach the coordinator; empty = taken from the endpoint or the hosts"),
@@ -240,16 +239,15 @@ package struct CoordinatorConfiguration: Sendable, Equatable {
 
     var hasDefaultEndpoint: Bool { endpoint == Self().endpoint }
 
-    /// These settings with what a run on these hosts needs, and nobody has set: an endpoint and an address that the hosts reach, and
-    /// with them `ownKeys`. This may ask the network.
-    package func completed(for hosts: [HostSlots], ownKeys: String) -> Self {
+    /// These settings with what a run on these hosts needs, and nobody has set: an endpoint and an address that the hosts reach.
+    /// This may ask the network.
+    package func completed(for hosts: [HostSlots]) -> Self {
         var settings = self
         // An empty list will get hosts later.
         if hasDefaultEndpoint, hosts.isEmpty || !hosts.allSatisfy({ Endpoint.isLoopback($0.name) }) {
             settings.endpoint = "tcp://0.0.0.0:*"
         }
         guard let endpoint = try? Endpoint(settings.endpoint), !endpoint.isLoopback else { return settings }
-        if keys.isEmpty { settings.keys = ownKeys }
         if address.isEmpty, endpoint.isEveryInterface { settings.address = ThisMachine.address(for: hosts.map(\.name)) }
         return settings
     }

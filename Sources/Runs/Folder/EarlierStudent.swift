@@ -1,56 +1,78 @@
 import DMDFiles
 import Foundation
 
+/// The finished work that a run goes beyond when it continues with longer stages.
+package enum Outgrown: Codable, Sendable, Equatable {
+    case teacher(steps: Int)
+    case student(updates: Int)
+}
+
 extension OwnedRunFolder {
-    /// Makes room for another student, because the teacher trains on after these steps.
+    /// Keeps the student before the run trains on, and removes what was made with a teacher that will change.
     ///
-    /// The run as it was stays in the folder `teacher-STEP` inside this one, which commands take like any run folder. Both share
-    /// checkpoints and prepared data, which never change, so it takes little space. Returns what to tell the user; nil if there was no student. Call this
-    /// before the journal is opened.
-    package func makeRoom(forTeacherAfter step: Int) throws -> String? {
-        func folders(of stage: RunStage) -> [String] { layout.stores(of: stage).map(\.folder) }
-        guard layout.hasSaved(.distil) else {
-            for path in [layout.pairs] + folders(of: .imitate) { try AtomicFile.remove(path) }
-            return nil
+    /// The run as it was stays in the folder `teacher-STEP` or `student-UPDATES` inside this one, which commands take like any run
+    /// folder. Returns what to tell the user; nil if there was no student. Call this before the journal is opened.
+    package func makeRoom(after outgrown: Outgrown) throws -> String? {
+        switch outgrown {
+        case .student(let updates):
+            return
+                "the finished student and its report are kept as the run \(try layout.keep(as: "student-\(updates)").path)"
+        case .teacher(let steps):
+            let kept = layout.hasSaved(.distil) ? try layout.keep(as: "teacher-\(steps)") : nil
+            if kept != nil, FileManager.default.fileExists(atPath: layout.journal) {
+                try Journal.writing(path: layout.journal).forget(stage: RunStage.distil.rawValue)
+            }
+            let results = [
+                layout.pairs, layout.samples, layout.evaluation, layout.evaluationTable, layout.report,
+                layout.realExamples,
+            ]
+            try layout.remove(layout.ownEntries.filter { layout.isEntry($0, among: results) })
+            for store in [RunStage.imitate, .distil].flatMap(layout.stores(of:)) { try store.removeAll() }
+            return kept.map { "the student of this teacher is kept as the run \($0.path); a new one follows" }
         }
-        let distil = RunStage.distil.rawValue
-        let aside = RunFolderLayout("\(layout.path)/teacher-\(step)")
-        let results = [layout.pairs, layout.samples, layout.evaluation, layout.evaluationTable, layout.report]
-        let shared = [
-            layout.configuration, layout.network, layout.graph, layout.dataFiles, layout.latents, layout.texts,
-            layout.checkpoints,
-        ]
-        let files = FileManager.default
-        try DurableFolder.create(aside.path)
-        for source in shared + layout.copies + results where files.fileExists(atPath: source) {
-            let target = aside.path + source.dropFirst(layout.path.count)
-            // People edit files such as run.yaml.
-            try DurableFolder.isFolder(source) ? layout.link(source, to: target) : AtomicFile.copy(source, to: target)
-        }
-        if files.fileExists(atPath: layout.journal) {
-            try AtomicFile.remove(aside.journal)
-            try files.copyItem(atPath: layout.journal, toPath: aside.journal)
-            try Journal.writing(path: layout.journal).forget(stage: distil)
-        }
-        for path in results + folders(of: .imitate) + folders(of: .distil) { try AtomicFile.remove(path) }
-        return "the student of this teacher is kept as the run \(aside.path); a new one follows"
     }
 }
 
 extension RunFolderLayout {
-    /// Gives a file, or all files in a folder, a second name.
-    fileprivate func link(_ source: String, to target: String) throws {
-        guard DurableFolder.isFolder(source) else {
-            guard Foundation.link(source, target) == 0 || errno == EEXIST else {
-                throw RunFolderError.unusable(
-                    folder: path,
-                    reason: "\(target) cannot be made (\(systemErrorText())); copy the folder and continue the copy")
-            }
-            return
+    /// Copies the run to a folder inside its own, unless a kept run has its student already.
+    fileprivate func keep(as name: String) throws(CheckpointError) -> RunFolderLayout {
+        if let student = newestStudent, let kept = keptRuns.first(where: { $0.newestStudent == student }) {
+            return kept
         }
-        try DurableFolder.create(target)
-        for name in try FileManager.default.contentsOfDirectory(atPath: source) {
-            try link("\(source)/\(name)", to: "\(target)/\(name)")
+        var (target, number) = ("\(path)/\(name)", 1)
+        while FileManager.default.fileExists(atPath: target) {
+            number += 1
+            target = "\(path)/\(name)-\(number)"
+        }
+        let ofLaunches = [logs, cache, programs, ownKeys, job, coordinatorAddress, nodeCheckpoints]
+        let entries = ownEntries.filter { !$0.hasPrefix(".") && !isEntry($0, among: ofLaunches) }
+        try AtomicFile.replace(target) { folder throws(CheckpointError) in
+            for entry in entries {
+                // Checkpoints and prepared data are only ever replaced. People edit files such as run.yaml.
+                let isShared = isEntry(entry, among: [checkpoints, latents, texts, pairs])
+                try Self.duplicate("\(path)/\(entry)", to: "\(folder)/\(entry)", linking: isShared)
+            }
+        }
+        return RunFolderLayout(target)
+    }
+
+    /// The hash that identifies the newest checkpoint of the distillation.
+    private var newestStudent: String? {
+        try? checkpoints(of: RunStage.distil.rawValue).newestCommitted(below: nil, settingAside: false).found?
+            .manifestSHA256
+    }
+
+    fileprivate func isEntry(_ entry: String, among paths: [String]) -> Bool {
+        paths.contains { "\(path)/\(entry)/".hasPrefix($0 + "/") }
+    }
+
+    /// With `linking`, files get a second name if the file system has hard links.
+    private static func duplicate(_ source: String, to target: String, linking: Bool) throws(CheckpointError) {
+        try DurableFolder.create(target.parentFolder)
+        if linking, let names = try? FileManager.default.contentsOfDirectory(atPath: source) {
+            for name in names { try duplicate("\(source)/\(name)", to: "\(target)/\(name)", linking: true) }
+        } else if !linking || link(source, target) != 0 {
+            try AtomicFile.copy(source, to: target)
         }
     }
 }

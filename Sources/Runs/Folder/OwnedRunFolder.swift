@@ -16,33 +16,59 @@ package final class OwnedRunFolder {
         onNodes ? layout.nodeCheckpoints(of: stage) : layout.checkpoints(of: stage, retention: retention)
     }
 
-    /// Takes a run folder, creating it if it is missing.
+    /// Takes a run folder, creating it if it is missing. Only `readers` can then read the run's files.
     ///
     /// With `fresh`, the files of an earlier run are moved to `previous` inside the folder. Otherwise that run must
     /// have the same settings, as far as they decide what is computed. Throws `CheckpointError.locked` if a live run
-    /// owns the folder, and `RunFolderError` if it has other settings.
-    package convenience init(configuration: some ConfigurationFile, fresh: Bool) throws {
-        try self.init(configuration.run.folder, configuration.checkpoints.retention, fresh: fresh)
-        try Self.checkSettings(configuration)
-        try record(configuration.recordedYAML)
+    /// owns the folder, and `RunFolderError` if it has other settings, or files of the user that are in the way.
+    package convenience init(configuration: some ConfigurationFile, fresh: Bool, readers: Readers = .everybody) throws {
+        try self.init(locking: configuration.run.folder, configuration.checkpoints.retention, readers)
+        if !fresh { try Self.checkSettings(configuration) }
+        try begin(configuration.recordedYAML, choices: nil, fresh: fresh, readers)
     }
 
-    /// The same for a configuration that the worker has checked. `text` is what `run.yaml` records.
-    package convenience init(_ settings: RunSettings, recording text: String, fresh: Bool) throws {
-        try self.init(settings.run.folder, settings.checkpoints.retention, fresh: fresh)
-        try record(text)
+    /// The same for a configuration that the worker has checked, without the lock. Throws if the folder has changed since, or
+    /// if a run continues that did not begin with these `choices`. `endEarlierLaunch` is called before a run is set aside.
+    package convenience init(
+        _ settings: RunSettings, _ check: RunCheck, choices: RunChoices?, fresh: Bool, endEarlierLaunch: () -> Void
+    ) throws {
+        try self.init(locking: settings.run.folder, settings.checkpoints.retention, check.readers)
+        let continues = !fresh && DurableFolder.isFile(layout.configuration)
+        guard layout.revision == check.folderRevision, !continues || choices == nil || choices == RunChoices(in: layout)
+        else { throw RunFolderError.overtaken(folder: layout.path) }
+        if fresh { endEarlierLaunch() }
+        try begin(check.configuration, choices: continues ? nil : choices, fresh: fresh, check.readers)
     }
 
-    private init(_ path: String, _ retention: RetentionPolicy, fresh: Bool) throws {
+    private init(locking path: String, _ retention: RetentionPolicy, _ readers: Readers) throws {
         layout = RunFolderLayout(path)
         self.retention = retention
+        try layout.checkHoldsNothingInTheWay()
+        try DurableFolder.create(path, mode: 0o777 & ~readers.deniedMode)
         lock = try RunLock(path: layout.lock)
+    }
+
+    /// A new run records its settings at once, so that no other run takes the folder. One that continues may fail to
+    /// start, and must then leave the file as it is.
+    private func begin(_ settings: String, choices: RunChoices?, fresh: Bool, _ readers: Readers) throws {
+        // The folder may be the user's, so its own permissions stay.
+        func limitReaders() {
+            for entry in layout.ownEntriesWithKeptRuns + [RunFolderLayout.lockName] {
+                readers.limit("\(layout.path)/\(entry)")
+            }
+        }
         if fresh {
-            try setAside()
+            limitReaders()
+            try layout.setAside()
+            readers.limit(RunFolderLayout(layout.previous).configuration)
             try BatchJob()?.noteBeginning(layout)
         } else {
             try dropTornJournal()
         }
+        try choices?.write(to: layout)
+        unrecordedSettings = settings
+        if !FileManager.default.fileExists(atPath: layout.configuration) { try recordSettings() }
+        limitReaders()
     }
 
     /// The folder may be a copy of a live run. If its journal was copied in the middle of a change, a new one begins, because the
@@ -60,13 +86,6 @@ package final class OwnedRunFolder {
         try AtomicFile.remove(layout.coordinatorAddress)
     }
 
-    /// A new run records its settings at once, so that no other run takes the folder. One that continues may fail to
-    /// start, and must then leave the file as it is.
-    private func record(_ settings: String) throws(CheckpointError) {
-        unrecordedSettings = settings
-        if !FileManager.default.fileExists(atPath: layout.configuration) { try recordSettings() }
-    }
-
     /// Writes the run's settings to `run.yaml`, if they are not there yet. Call this as soon as the run works.
     package func recordSettings() throws(CheckpointError) {
         guard let settings = unrecordedSettings else { return }
@@ -81,11 +100,18 @@ package final class OwnedRunFolder {
     /// that cannot begin leaves no files.
     package static func checkAvailability(configuration: some ConfigurationFile, fresh: Bool) throws {
         let layout = RunFolderLayout(configuration.run.folder)
-        try RunLock.checkIsFree(path: layout.lock)
+        try checkIsFree(layout, fresh: fresh)
         if fresh { return }
         try checkSettings(configuration)
         for store in RunStage.allCases.flatMap(layout.stores(of:)) { try store.checkVersion() }
         if FileManager.default.fileExists(atPath: layout.journal) { _ = try Journal.reading(path: layout.journal) }
+    }
+
+    /// The part of this check that needs no configuration.
+    package static func checkIsFree(_ layout: RunFolderLayout, fresh: Bool) throws {
+        try layout.checkHoldsNothingInTheWay()
+        try RunLock.checkIsFree(path: layout.lock)
+        if fresh, !layout.ownEntries.isEmpty { try layout.checkCanSetAside() }
     }
 
     private static func checkSettings<Configuration: ConfigurationFile>(_ configuration: Configuration) throws {
@@ -101,22 +127,6 @@ package final class OwnedRunFolder {
             throw RunFolderError.otherSettings(
                 folder: path, differences: refused.map(\.description),
                 hasTeacher: canKeepTeacher && RunFolderLayout(path).savedUpdates(of: .teacher) > 0)
-        }
-    }
-
-    /// Moves everything except the lock to `previous`, and removes what was there before.
-    private func setAside() throws {
-        let files = FileManager.default
-        let (path, previous) = (layout.path, layout.previous)
-        do {
-            let names = try files.contentsOfDirectory(atPath: path)
-                .filter { !RunFolderLayout.stayingNames.contains($0) }
-            guard !names.isEmpty else { return }
-            if files.fileExists(atPath: previous) { try files.removeItem(atPath: previous) }
-            try files.createDirectory(atPath: previous, withIntermediateDirectories: false)
-            for name in names { try files.moveItem(atPath: "\(path)/\(name)", toPath: "\(previous)/\(name)") }
-        } catch {
-            throw RunFolderError.unusable(folder: path, reason: error.localizedDescription)
         }
     }
 }

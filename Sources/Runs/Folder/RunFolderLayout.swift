@@ -12,8 +12,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var configuration: String { path + "/" + Self.configurationName }
     static let configurationName = "run.yaml"
     /// The configuration that `--minutes` has chosen, and what it was chosen for.
-    package var choices: String { path + "/" + Self.choicesName }
-    package var budget: String { path + "/" + Self.budgetName }
+    package var choices: String { path + "/choices.yaml" }
+    package var budget: String { path + "/choices.json" }
     /// Events, plans, steps, metrics and checkpoints, for `sqlite3`.
     package var journal: String { path + "/journal.sqlite" }
     /// The results of the evaluation.
@@ -21,6 +21,9 @@ package struct RunFolderLayout: Sendable, Equatable {
     /// The same as a table of text.
     package var evaluationTable: String { path + "/evaluation.txt" }
     package var report: String { path + "/report.html" }
+    /// The report with real examples beside the samples.
+    package var realExamples: String { path + "/" + Self.realExamplesName }
+    static let realExamplesName = "real-examples.html"
     /// Pictures of generated images.
     package var samples: String { path + "/samples" }
     /// One picture, by its name without the ending.
@@ -55,12 +58,9 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var kernels: String { path + "/kernels.json" }
     /// The copy of a small file that the run names.
     package func copy(_ name: String) -> String { path + "/" + name }
-    /// All of these: the autoencoder, the frozen features, and what describes the data in XML.
-    var copies: [String] {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
-        return names.filter { ["autoencoder.safetensors", "features.onnx"].contains($0) || $0.hasSuffix(".xml") }.map(
-            copy)
-    }
+    static let copyNames = [
+        "calorimeter.xml", "autoencoder.safetensors", "features.onnx", "feature-decoder.safetensors",
+    ]
     /// A copy of a teacher from an ONNX file.
     package var graph: String { path + "/network.onnx" }
     /// The networks' programs for GPUs.
@@ -96,7 +96,7 @@ package struct RunFolderLayout: Sendable, Equatable {
         return names.filter { $0.hasPrefix(Self.logsPrefix) }.compactMap { Int($0.dropFirst(Self.logsPrefix.count)) }
             .max() ?? 0
     }
-    /// The keys that a run on several machines makes for itself.
+    /// The keys that a run makes for itself.
     package var ownKeys: String { path + "/own-keys" }
     /// The name of the ``BatchJob`` that began the run with `--fresh`.
     var job: String { path + "/job" }
@@ -126,11 +126,13 @@ package struct RunFolderLayout: Sendable, Equatable {
         [lock, journal, checkpoints, latents, texts, pairs].contains(where: FileManager.default.fileExists(atPath:))
     }
 
-    /// The files that a fresh start does not move.
-    static let stayingNames: Set = [lockName, previousName, choicesName, budgetName]
-    private static let choicesName = "choices.yaml", budgetName = "choices.json"
-    private static let lockName = "lock"
-    private static let previousName = "previous"
+    /// A text that changes when another command begins or continues a run here.
+    package var revision: String {
+        let settings = FileManager.default.contents(atPath: configuration) ?? Data()
+        return "\(lastLoggedLaunch) \(settings.withUnsafeBytes(SHA256Hasher.hash))"
+    }
+
+    static let lockName = "lock", previousName = "previous"
 }
 
 extension RunFolderLayout {

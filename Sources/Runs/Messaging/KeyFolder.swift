@@ -43,10 +43,18 @@ package struct KeyFolder: Sendable, Equatable {
 
     /// Makes new keys, unless the folder has usable ones that nobody else can read.
     package func createIfUnusable() throws {
-        let isUsable = (try? coordinatorKeys()) != nil && KeyRole.allCases.allSatisfy { (try? clientKeys($0)) != nil }
+        var isUsable: Bool {
+            (try? coordinatorKeys()) != nil && KeyRole.allCases.allSatisfy { (try? clientKeys($0)) != nil }
+        }
         if isUsable { return }
         try AtomicFile.remove(path)
         try create()
+        guard isUsable else {
+            throw CommandFailure(
+                .runFolderUnusable,
+                "the file system of \(path) cannot keep keys private; make some on another disk with dmd2 keys new FOLDER, "
+                    + "and set coordinator.keys to that folder")
+        }
     }
 
     /// The keys that the coordinator needs.

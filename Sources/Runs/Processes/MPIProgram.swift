@@ -92,7 +92,7 @@ package enum MPIProgramError: ErrorWithExitStatus, Equatable {
 
     package var advice: String {
         switch self {
-        case .folder(_, let path?), .other(_, _, let path?): "set launch.mpirun=\(path)"
+        case .folder(_, let path?), .other(_, _, let path?): "set " + "launch.mpirun=\(path)".forShell
         case .folder: "set launch.mpirun to the program itself"
         case .missing, .other: MPIProgram.missingAdvice
         }
@@ -119,6 +119,10 @@ extension MPIProgram {
         if geteuid() == 0 { arguments.append("--allow-run-as-root") }
         // Reading another process's memory is forbidden in most containers.
         arguments += hasPRRTE ? ["--mca", "smsc", "^cma"] : ["--mca", "btl_vader_single_copy_mechanism", "none"]
+        // Ranks of one machine need only shared memory. With TCP, each would listen on all interfaces.
+        if hosts == nil, getenv("OMPI_MCA_btl") == nil {
+            arguments += ["--mca", "btl", hasPRRTE ? "self,sm" : "self,vader"]
+        }
         // mpirun wants a remote shell even if it starts nothing on another machine.
         if hosts == nil, !hasPRRTE, Self.findProgram("ssh") == nil, Self.findProgram("rsh") == nil {
             arguments += ["--mca", "plm", "isolated"]

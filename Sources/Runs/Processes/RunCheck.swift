@@ -13,17 +13,21 @@ package struct RunCheck: Codable, Sendable {
     package var workerSettings: [String]
     /// What the user should know before the start: a line each.
     package var notices: [String]
-    /// The steps of the teacher, if it trains longer now: see ``OwnedRunFolder/makeRoom(forTeacherAfter:)``.
-    package var outgrownTeacherSteps: Int?
+    /// See ``OwnedRunFolder/makeRoom(after:)``.
+    package var outgrown: Outgrown?
+    /// Who may read the run's files.
+    package var readers: Readers
+    /// The ``RunFolderLayout/revision`` before the check.
+    package var folderRevision: String
 
     package init(
         configuration: String, sizes: [LaunchSize], mpiLibrary: String, workerSettings: [String], notices: [String],
-        outgrownTeacherSteps: Int?
+        outgrown: Outgrown?, readers: Readers, folderRevision: String
     ) {
         (self.configuration, self.sizes, self.mpiLibrary, self.workerSettings) = (
             configuration, sizes, mpiLibrary, workerSettings
         )
-        (self.notices, self.outgrownTeacherSteps) = (notices, outgrownTeacherSteps)
+        (self.notices, self.outgrown, self.readers, self.folderRevision) = (notices, outgrown, readers, folderRevision)
     }
 
     /// Asks `dmd2-worker check`. `arguments` are those that the run is started with.
@@ -36,17 +40,20 @@ package struct RunCheck: Codable, Sendable {
 
 /// The settings that the worker has chosen for some data and minutes.
 package struct ChosenRun: Codable, Sendable {
-    /// The configuration: its text, or its path if it was to be stored.
-    package var configuration: String
-    /// Overrides for a run that continues, each as `section.key=value`.
-    package var overrides: [String]
+    package enum Start: Codable, Sendable {
+        case new(RunChoices)
+        /// The run in a folder goes on, with overrides as `section.key=value`.
+        case continued(folder: String, overrides: [String])
+    }
+
+    package var start: Start
     /// What was found and chosen: a line each.
     package var notes: [String]
     /// Nil if the run has not recorded it.
     package var expected: PaceWatch.Expectation?
 
-    package init(configuration: String, overrides: [String] = [], notes: [String], expected: PaceWatch.Expectation?) {
-        (self.configuration, self.overrides, self.notes, self.expected) = (configuration, overrides, notes, expected)
+    package init(_ start: Start, notes: [String], expected: PaceWatch.Expectation?) {
+        (self.start, self.notes, self.expected) = (start, notes, expected)
     }
 
     /// Asks `dmd2-worker choose`. Throws a `CommandFailure` with the worker's words if it cannot.
@@ -71,13 +78,39 @@ package enum WorkerAnswer<Content: Codable & Sendable>: Codable, Sendable {
         let bytes = StandardError.showing(activity, while: output.fileHandleForReading.readDataToEndOfFile)
         worker.waitUntilExit()
         guard let answer = try? JSONDecoder().decode(Self.self, from: bytes) else {
-            let status = worker.terminationReason == .exit ? ExitStatus(rawValue: worker.terminationStatus) : nil
+            guard worker.terminationReason == .exit else {
+                throw CommandFailure(workerKilledBy: worker.terminationStatus, while: activity)
+            }
             throw CommandFailure(
-                status ?? .unexpectedFailure, "dmd2-worker cannot \(arguments[0]) the configuration here")
+                ExitStatus(rawValue: worker.terminationStatus).flatMap { $0 == .done ? nil : $0 } ?? .unexpectedFailure,
+                "dmd2-worker ended with exit code \(worker.terminationStatus) while \(activity); if no line above says why, "
+                    + "install dmd2 again")
         }
         switch answer {
         case .sound(let content): return content
         case .refused(let status, let reason): throw CommandFailure(status, reason)
         }
+    }
+}
+
+extension CommandFailure {
+    /// Names the signal, and what usually sends it. A failed allocation ends a program as a crash does.
+    init(workerKilledBy signal: Int32, while activity: String) {
+        let memory = "free some, raise its limit, or use fewer or smaller examples"
+        let (status, cause): (ExitStatus, String) =
+            switch signal {
+            case SIGKILL:
+                (
+                    .unavailable,
+                    "probably the memory ran out: \(memory); a limit of processor time (ulimit -t) does the same"
+                )
+            case SIGXCPU: (.unavailable, "raise the limit of processor time (ulimit -t)")
+            case _ where TerminationSignals.numbers.contains(signal): (.stoppedResumable, "repeat the command")
+            default: (.unexpectedFailure, "the memory may have run out: \(memory)")
+            }
+        self.init(
+            status,
+            "dmd2-worker was killed by signal \(signal) (\(String(cString: strsignal(signal)))) while \(activity); \(cause)"
+        )
     }
 }

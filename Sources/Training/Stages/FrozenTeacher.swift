@@ -87,7 +87,7 @@ package struct MissingTeacher: ErrorWithExitStatus {
     let folder: String
 
     package var description: String {
-        "\(folder) has no checkpoint of a teacher yet: dmd2 run \(folder) trains one, and saves it every "
+        "\(folder) has no checkpoint of a teacher yet: dmd2 run \(folder.pathForShell) trains one, and saves it every "
             + "teacher.checkpointEverySteps steps"
     }
 

@@ -21,6 +21,7 @@ struct CheckCommand: ParsableCommand {
 
     private func check() throws -> RunCheck {
         let given = try (options.configuration() as RunConfiguration).bindingTeacherFile()
+        let revision = RunFolderLayout(given.run.folder).revision
         try StagePlan(given).checkContains(options.lastStage.until)
         let fresh = !goOn && options.run.beginsAgain(given)
         let lengths = StageLengths(given, typed: options.run.overrides.assignments, fresh: fresh)
@@ -39,7 +40,7 @@ struct CheckCommand: ParsableCommand {
             workerSettings: ["run.defaults=\(configuration.run.defaults)"]
                 + (teacher.isGiven ? ["teacher.weightsSHA256=\(teacher.weightsSHA256)"] : []) + lengths.overrides,
             notices: lengths.notices + (try configuration.checkConvention(fresh: fresh)),
-            outgrownTeacherSteps: lengths.outgrownTeacherSteps)
+            outgrown: lengths.outgrown, readers: configuration.readers, folderRevision: revision)
     }
 }
 

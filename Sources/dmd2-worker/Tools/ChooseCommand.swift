@@ -23,8 +23,8 @@ struct ChooseCommand: ParsableCommand {
     @OptionGroup var budget: BudgetOptions
     @OptionGroup var overrides: ConfigurationOverrides
 
-    @Flag(help: "Write them to the run folder, unless its run has begun.")
-    var store = false
+    @Flag(help: "They are for a run: continue the one in the run folder, if it has begun.")
+    var forRun = false
 
     @Flag(help: "Choose again even then.")
     var fresh = false
@@ -58,33 +58,28 @@ struct ChooseCommand: ParsableCommand {
             FileManager.default.fileExists(atPath: layout.configuration)
         }
         if holdsRun(RunFolderLayout(source)) {
-            guard store, !fresh else {
+            guard forRun, !fresh else {
                 throw CommandFailure(.usage, "\(source) is a run; to choose again, name its data")
             }
             return try continuation(of: RunFolderLayout(source), minutes: minutes, overrides: [])
         }
         let layout = RunFolderLayout(try Recipe.draft(source: source, overrides: overrides.assignments).run.folder)
-        if store, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
+        if forRun, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
             // The run refuses other data.
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
         }
-        if store { try RunLock.checkIsFree(path: layout.lock) }
+        if forRun { try OwnedRunFolder.checkIsFree(layout, fresh: fresh) }
         if StandardError.isTerminal {
             StandardError.write(line: "timing the networks; a large one takes minutes", from: "dmd2")
         }
         let recipe = try Recipe(
             source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)
-        guard store else { return ChosenRun(configuration: recipe.yaml, notes: [], expected: nil) }
         let record = Record(
             minutes: minutes, studentUpdates: recipe.run.distil.studentUpdates,
             secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted(), expected: recipe.expected)
-        try DurableFolder.create(layout.path)
-        try AtomicFile.write(recipe.yaml, to: layout.choices)
         let json = try JSONEncoder().encode(FullRecord(record: record, fingerprint: recipe.fingerprint))
-        try AtomicFile.write([UInt8](json), to: layout.budget)
-        return ChosenRun(
-            configuration: layout.choices, notes: recipe.notes + ["\(layout.choices) has these choices"],
-            expected: record.expected)
+        let choices = RunChoices(configuration: recipe.yaml, budget: String(decoding: json, as: UTF8.self))
+        return ChosenRun(.new(choices), notes: recipe.notes, expected: record.expected)
     }
 
     /// The run in a folder goes on. Minutes beyond those of its first start go to the student.
@@ -95,7 +90,8 @@ struct ChooseCommand: ParsableCommand {
         else {
             throw CommandFailure(
                 .runFolderUnusable,
-                "the run in \(layout.path) began without --minutes: continue it with dmd2 run \(layout.path), \(cure)")
+                "the run in \(layout.path) began without --minutes: \(cure), or continue it with dmd2 run \(layout.path.pathForShell)"
+            )
         }
         let recorded = try RunConfiguration.loadRecorded(inRunFolder: layout.path)
         if let calls = budget.calls, calls != recorded.distil.studentSigmas.count {
@@ -113,7 +109,7 @@ struct ChooseCommand: ParsableCommand {
             let note =
                 "the run in \(layout.path) goes on as it began, with \(NumberText.figure(record.minutes)) minutes"
             return ChosenRun(
-                configuration: layout.path, overrides: overrides,
+                .continued(folder: layout.path, overrides: overrides),
                 notes: kept + (minutes < record.minutes ? [note] : []), expected: record.expected)
         }
         let updates =
@@ -121,6 +117,6 @@ struct ChooseCommand: ParsableCommand {
             + Sizes.steps(in: 60 * (minutes - record.minutes)) { Double($0) * record.secondsPerStudentUpdate }
         let longer = ["distil.studentUpdates=\(updates)"]
         return ChosenRun(
-            configuration: layout.path, overrides: overrides + longer, notes: kept, expected: record.expected)
+            .continued(folder: layout.path, overrides: overrides + longer), notes: kept, expected: record.expected)
     }
 }

@@ -149,7 +149,7 @@ struct PlanCommand: ParsableCommand {
                 .badData,
                 "\(rates) was measured with \(counted(measured.batch, "image")) at a time and "
                     + "\(counted(measured.threads, "thread")), but a rank of this configuration computes \(images) with "
-                    + "\(threads): write it again with dmd2 bench kernels \(config) --json")
+                    + "\(threads): write it again with dmd2 bench kernels \(config.pathForShell) --json")
         }
         return measured
     }

@@ -24,7 +24,7 @@ struct CheckpointCommand: ParsableCommand {
             commandName: "ls",
             abstract: "List the checkpoints of a run, oldest first.",
             discussion: "Only file sizes are checked; dmd2 checkpoint verify also checks the content. "
-                + "Checkpoints on the machines' local disks come last.")
+                + "Checkpoints on the machines' local disks come last.", aliases: ["list"])
 
         @OptionGroup var argument: RunArgument
         @OptionGroup var format: OutputFormat

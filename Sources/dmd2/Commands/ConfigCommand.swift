@@ -30,8 +30,9 @@ struct ConfigCommand: ParsableCommand {
 
     func run() throws {
         if let name, budget.minutes != nil {
-            return print(
-                try ChosenRun(asking: [name] + budget.arguments + overrides.arguments).configuration, terminator: "")
+            guard case .new(let choices) = try ChosenRun(asking: [name] + budget.arguments + overrides.arguments).start
+            else { preconditionFailure("dmd2 config: the worker continues a run unasked") }
+            return print(choices.configuration, terminator: "")
         }
         let known = Installation.configurations
         guard !known.isEmpty else {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCoordination
+import DMDFiles
 import DMDRuns
 import Foundation
 
@@ -30,32 +31,45 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup var lastStage: LastStageOption
 
     func run() async throws {
-        var (path, options) = (config, options)
+        var options = options
         if let hosts {
             let slots = try HostFile(hosts).hosts().reduce(0) { $0 + $1.slots }
             options.overrides.assignments.insert(
                 contentsOf: ["launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))"], at: 0)
         }
-        var pace: PaceWatch?
-        if budget.minutes != nil {
-            let choice = try ChosenRun(
-                asking: [config, "--store"] + budget.arguments + options.overrides.arguments
-                    + (options.fresh ? ["--fresh"] : []))
-            for note in choice.notes { StandardError.write(line: note, from: "dmd2") }
-            (path, pace) = (choice.configuration, choice.expected.map(PaceWatch.init))
-            options.overrides.assignments = choice.overrides + options.overrides.assignments
+        var run = SupervisedRun(path: config, options: options, last: lastStage.until)
+        guard budget.minutes != nil else { throw ExitCode(try await run.run()) }
+        let choice = try ChosenRun(
+            asking: [config, "--for-run"] + budget.arguments + options.overrides.arguments
+                + (options.fresh ? ["--fresh"] : []))
+        for note in choice.notes { StandardError.write(line: note, from: "dmd2") }
+        run.pace = choice.expected.map(PaceWatch.init)
+        switch choice.start {
+        case .continued(let folder, let overrides):
+            run.path = folder
+            run.options.overrides.assignments.insert(contentsOf: overrides, at: 0)
+            throw ExitCode(try await run.run())
+        case .new(let choices):
+            // They wait here until the coordinator holds the lock of the run folder.
+            let draft = RunFolderLayout(NSTemporaryDirectory() + "/dmd2-choices-\(UUID().uuidString)")
+            try DurableFolder.create(draft.path, mode: 0o700)
+            defer { try? AtomicFile.remove(draft.path) }
+            try choices.write(to: draft)
+            (run.path, run.isChosen) = (draft.choices, true)
+            throw ExitCode(try await run.run())
         }
-        throw ExitCode(try await SupervisedRun(path: path, options: options, last: lastStage.until, pace: pace).run())
     }
 }
 
 /// A run from this terminal: the coordinator's process, its progress, and what is printed at the end.
 struct SupervisedRun {
-    let path: String
-    let options: RunOptions
+    var path: String
+    var options: RunOptions
     /// The stage that the run ends with. Nil means its last.
     let last: RunStage?
     var pace: PaceWatch?
+    /// True if `path` names new choices of `--minutes`.
+    var isChosen = false
 
     /// Runs to the end and returns the coordinator's exit code.
     func run() async throws -> Int32 {
@@ -64,7 +78,9 @@ struct SupervisedRun {
         let folder = RunFolder(path: settings.run.folder)
         let progress = ProgressDisplay(folder: folder, pace: pace)
 
-        let code = try await CoordinatorProcess(folder: folder, arguments: arguments, progress: progress).run()
+        let code = try await CoordinatorProcess(
+            folder: folder, arguments: arguments + (isChosen ? ["--chosen"] : []), progress: progress
+        ).run()
 
         if code == ExitStatus.done.rawValue {
             let judges = options.stopAfter == nil && last.map { $0 == .evaluate } ?? true
@@ -141,7 +157,7 @@ struct RunEnding {
         let layout = folder.layout
         let samples = (try? FileManager.default.contentsOfDirectory(atPath: layout.samples)) ?? []
         let images = samples.filter { $0.hasSuffix(".png") }.sorted().map { "\(layout.samples)/\($0)" }
-        return ([layout.evaluation, layout.report] + images + [layout.pairs, layout.journal])
+        return ([layout.evaluation, layout.report, layout.realExamples] + images + [layout.pairs, layout.journal])
             .filter(FileManager.default.fileExists(atPath:))
     }
 }

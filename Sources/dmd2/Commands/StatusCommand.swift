@@ -1,5 +1,6 @@
 import ArgumentParser
 package import DMDCoordination
+import DMDFiles
 import DMDRuns
 import Foundation
 
@@ -29,8 +30,8 @@ struct StatusCommand: AsyncParsableCommand {
         if status.state != .done {
             let next =
                 try folder.hasCollapsed
-                ? "its training has collapsed; change a setting, and begin again: dmd2 run \(folder.path) --fresh --set KEY=VALUE"
-                : "the run is neither live nor finished; continue it with dmd2 run \(folder.path)"
+                ? "its training has collapsed; change a setting, and begin again: dmd2 run \(folder.path.pathForShell) --fresh --set KEY=VALUE"
+                : "the run is neither live nor finished; continue it with dmd2 run \(folder.path.pathForShell)"
             throw CommandFailure(.unavailable, "\(folder.path): \(next)")
         }
     }

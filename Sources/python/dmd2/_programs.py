@@ -38,12 +38,13 @@ ROUTINE = re.compile(
             r"the teacher is .*, SHA-256 \w+",
             r"values from [^;]*; scaled so that [^;]*",
             r"the (machines exchange data over|networks compute on) .*",
+            r"the finished student and its report are kept .*",
             r"\S+ is \d+ now, \d+ before: .*",
         ]
     )
 )
 BAD_ENDING = re.compile(
-    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy)).*", re.MULTILINE
+    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy|is judged worse)).*", re.MULTILINE
 )
 # The command's cures, as a caller in Python follows them.
 CURES = {
