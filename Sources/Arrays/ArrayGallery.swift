@@ -17,17 +17,18 @@ struct ArrayGallery {
     let data: [[Double]], teacher: [[Double]], student: [[Double]]
     let neighbours: [(sample: [Double], original: [Double])]
 
-    private var sets: [(name: String, examples: [[Double]])] {
-        [("Data", data), ("Teacher", teacher), ("Student", student)]
+    private var sets: [(name: String, examples: [[Double]], isReal: Bool)] {
+        [("Data", data, true), ("Teacher", teacher, false), ("Student", student, false)]
     }
 
     /// Writes the sheets of maps and volumes.
     func pictures(_ writer: SampleWriter) throws -> [ReportContents.Grid] {
         guard let sheets = shape.flatMap({ MapSheets($0, real: data.spread(atMost: 24)) }) else { return [] }
-        return try sets.map {
-            try writer.write(
-                sheets.sheet($1.spread(atMost: 3 * sheets.columns)), name: $0.lowercased(), $0 + sheets.note)
-        } + sheets.write(neighbours, with: writer)
+        return try sets.map { name, examples, isReal in
+            let (sheet, caption) = (sheets.sheet(examples.spread(atMost: 3 * sheets.columns)), name + sheets.note)
+            return try isReal
+                ? .init(ofRealExamples: sheet, caption) : writer.write(sheet, name: name.lowercased(), caption)
+        } + sheets.grids(of: neighbours)
     }
 
     /// Some series of each set in their first two channels, and a sample over its nearest training example.
@@ -36,16 +37,16 @@ struct ArrayGallery {
         return shape.channelPlaces.prefix(2).enumerated().flatMap { channel, places in
             let unit = ObservableUnit(
                 "channel \(channel)", values: data.prefix(20).flatMap { row in places.map { row[$0] } })
-            func plot(_ title: String, _ examples: [(String, [Double])]) -> ReportContents.Curve {
+            func plot(_ title: String, _ examples: [(String, [Double])], isReal: Bool) -> ReportContents.Curve {
                 .init(
-                    title: "\(title), \(unit.name)", subject: .examples, horizontal: "place",
+                    title: "\(title), \(unit.name)", subject: isReal ? .realExamples : .examples, horizontal: "place",
                     series: examples.map { name, values in
                         .init(name: name, points: places.enumerated().map { (Double($0), Double(unit(values[$1]))) })
                     })
             }
-            return sets.map { plot($0, $1.spread(atMost: 5).enumerated().map { ("\($0 + 1)", $1) }) }
+            return sets.map { plot($0, $1.spread(atMost: 5).enumerated().map { ("\($0 + 1)", $1) }, isReal: $2) }
                 + neighbours.prefix(1).map {
-                    plot("Nearest training example", [("sample", $0), ("training example", $1)])
+                    plot("Nearest training example", [("sample", $0), ("training example", $1)], isReal: true)
                 }
         }
     }
@@ -53,7 +54,7 @@ struct ArrayGallery {
     /// The pairs of columns that depend most on each other in the data.
     var pairs: [ReportContents.Scatter] {
         guard shape == nil else { return [] }
-        let (columns, shown) = (fields.columns.prefix(100), sets.map { $1.spread(atMost: 500) })
+        let (columns, shown) = (fields.columns.prefix(100), sets.map { $0.examples.spread(atMost: 500) })
         let units = columns.indices.map { place in
             ObservableUnit(columns[place].name.onOneLine, values: shown[0].map { $0[place] })
         }

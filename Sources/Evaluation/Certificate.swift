@@ -197,9 +197,11 @@ package struct ObservableDifferences {
             }
             let (real, made) = (members(data), members(generated))
             guard min(real.count, made.count) >= fewestInGroup else { return nil }
-            return (
-                "\(name) \(hasRanges ? "from" : "=") \(words?[Int(start)].onOneLine ?? Self.text(start))", real, made
-            )
+            guard hasRanges else {
+                return ("\(name) = \(words?[Int(start)].onOneLine ?? Self.text(start))", real, made)
+            }
+            let range = Double(start)...Double(min(end, sorted[sorted.count - 1]))
+            return ("\(name) from \(range.coarseText(of: range.lowerBound))", real, made)
         }
     }
 
@@ -246,9 +248,8 @@ extension ObservableComparison {
     var text: String {
         if let gap {
             let share = Int((100 * gap.share).rounded())
-            let ends = [gap.range.lowerBound, gap.range.upperBound].map { Double($0) }
-            let short = ends.map(NumberText.figure)
-            let (low, high) = short[0] == short[1] ? ("\(ends[0])", "\(ends[1])") : (short[0], short[1])
+            let range = Double(gap.range.lowerBound)...Double(gap.range.upperBound)
+            let (low, high) = (range.coarseText(of: range.lowerBound), range.coarseText(of: range.upperBound))
             return "is hardly ever between \(low) and \(high), where \(share)% of the real ones are"
         }
         return change

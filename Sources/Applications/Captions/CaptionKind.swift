@@ -90,7 +90,7 @@ package struct CaptionKind: PictureKind {
         result.verdict = try judging.judgement(copies: judging.copies())
         guard stage.isLead else { return }
         try stage.finish(result, verdict: result.verdict) {
-            $0.grids = try sheets + judged.nearestSheet(judging, stage.samples)
+            $0.grids = try sheets + judged.nearestSheet(judging)
         }
     }
 

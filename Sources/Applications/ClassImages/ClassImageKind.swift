@@ -142,7 +142,7 @@ package struct ClassImageKind: PictureKind {
                 ? nil : .init(model: configuration.evaluate.features, distanceOfData: pretrained.data))
         result.verdict = verdict
         try stage.finish(result, verdict: verdict) {
-            $0.grids = try [dataSheet(stage)] + sheets + judged.nearestSheet(judging, stage.samples)
+            $0.grids = try [dataSheet(stage)] + sheets + judged.nearestSheet(judging)
         }
     }
 
@@ -155,6 +155,6 @@ package struct ClassImageKind: PictureKind {
         // A class may have fewer images than the sheet has columns.
         let sheet = sheet(labels: examples.map { labels[$0] })
         let images = try stage.images.gather(Array(examples)).images
-        return try stage.samples.write(raster(of: pictures(of: images), sheet), name: "data", "Data")
+        return try .init(ofRealExamples: raster(of: pictures(of: images), sheet), "Data")
     }
 }

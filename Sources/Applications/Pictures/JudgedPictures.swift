@@ -88,8 +88,8 @@ struct JudgedPictures: JudgedData {
     }
 
     /// The sheet of samples and their nearest training pictures.
-    func nearestSheet(_ judging: Judging, _ writer: SampleWriter) throws -> [ReportContents.Grid] {
-        try MapSheets(pictures: shape)?.write(judging.neighbours, with: writer) ?? []
+    func nearestSheet(_ judging: Judging) throws -> [ReportContents.Grid] {
+        try MapSheets(pictures: shape)?.grids(of: judging.neighbours) ?? []
     }
 
     /// Nil if there are only captions.

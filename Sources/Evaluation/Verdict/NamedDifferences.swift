@@ -79,7 +79,7 @@ struct NamedDifferences {
         }
         return significant.max { $0.count < $1.count }.map { gap in
             let (low, high) = (Double(tally[gap.values.startIndex].value), Double(tally[gap.values.endIndex - 1].value))
-            let ends = [low, high].map(NumberText.round)
+            let ends = [low, high].map((low...high).coarseText)
             let place = ends[0] == ends[1] ? "= \(ends[0])" : "from \(ends[0]) to \(ends[1])"
             return (Double(gap.count), "no sample has \(name) \(place), but \(percent(gap.count)) of the data do")
         }

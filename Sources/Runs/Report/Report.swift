@@ -25,6 +25,7 @@ package enum Report {
             \((contents.result?.sections ?? []).map(answer))
             \(section("Samples", contents.grids, list: "grids", grid))
             \(plots("Samples", contents, .examples))
+            \(plots("Real examples", contents, .realExamples))
             \(section("Pairs of columns", contents.scatters, list: "curves") { PairPlot($0).markup })
             \(Self.endOfSummary)
             \(contents.rows.map(answer))
@@ -65,6 +66,7 @@ package enum Report {
             <p class="eyebrow">\(contents.runName)</p>
             <h1>\(contents.title)</h1>
             \(lede)
+            <p class="note">\(contents.privacyNote)</p>
             </header>
             """
     }

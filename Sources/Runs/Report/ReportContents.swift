@@ -1,4 +1,4 @@
-import DMDFiles
+package import DMDFiles
 
 /// Everything that a report shows, as plain values. If a list is empty, the report leaves out its section.
 package struct ReportContents: Sendable {
@@ -27,7 +27,7 @@ package struct ReportContents: Sendable {
             package init(name: String, points: [(x: Double, y: Double)]) { (self.name, self.points) = (name, points) }
         }
 
-        package enum Subject: Sendable { case training, data, examples }
+        package enum Subject: Sendable { case training, data, examples, realExamples }
 
         package var title: String
         /// Each subject has a section of its own.
@@ -63,7 +63,7 @@ package struct ReportContents: Sendable {
         }
     }
 
-    /// Two columns of a table against each other, in several sets. The first set decides the ranges, and is not empty.
+    /// Two columns of a table against each other, in several sets. The first set decides the ranges, and is not empty. In a whole report, it is that of the data.
     package struct Scatter: Sendable {
         /// `words` are the classes that a column's numbers stand for.
         package typealias Column = (name: String, words: [String]?)
@@ -80,8 +80,17 @@ package struct ReportContents: Sendable {
         package var caption: String
         /// The bytes of its PNG file.
         package var png: [UInt8]
+        /// True if the picture or its caption shows real examples.
+        package var isReal: Bool
 
-        package init(caption: String, png: [UInt8]) { (self.caption, self.png) = (caption, png) }
+        package init(caption: String, png: [UInt8], isReal: Bool = false) {
+            (self.caption, self.png, self.isReal) = (caption, png, isReal)
+        }
+
+        /// A sheet of real examples. It gets no file among the samples.
+        package init(ofRealExamples raster: Raster, _ caption: String) throws {
+            self.init(caption: caption, png: try PNGFile.encode(raster), isReal: true)
+        }
     }
 
     /// A fact about the run, such as its number of ranks.
@@ -117,6 +126,8 @@ package struct ReportContents: Sendable {
     package var configuration: String
     package var facts: [Fact]
     package var events: [Event]
+    /// Tells the reader whether the page can be sent on.
+    var privacyNote = "This page can show real examples, so keep it as private as your data."
 
     package init(
         title: String, runName: String, result: EvaluationSummary?, stages: [Stage], curves: [Curve], grids: [Grid],

@@ -51,6 +51,8 @@ package final class EvaluationStage {
     private let place: (index: Int, count: Int)
     /// A task is an example that is drawn or described.
     private var taskCount = 0, tasksDone = 0
+    /// True if copies were found, or if the examples are too few to find any. `report.html` then shows no samples.
+    var samplesMayBeCopies = false
     private static let name = RunStage.evaluate.rawValue
 
     init(
@@ -128,7 +130,7 @@ package final class EvaluationStage {
         return rows
     }
 
-    /// Writes `evaluation.json`, `evaluation.txt` and `report.html`, and completes the stage. Only for rank 0.
+    /// Writes `evaluation.json`, `evaluation.txt` and the reports, and completes the stage. Only for rank 0.
     package func finish(_ result: any EvaluationResult, pictures: () throws -> [ReportContents.Grid] = { [] }) throws {
         try finish(result, result.summary) { $0.grids = try pictures() }
     }
@@ -146,6 +148,11 @@ package final class EvaluationStage {
                 samplesAreGiven: !configuration.teacher.samples.isEmpty, dataAreSamples: configuration.data.fromTeacher,
                 isGuided: configuration.distil.teacherGuidance > 1)
             summary.sections = [verdict.verdictSection(noun, caveats: run.caveats), verdict.worthSection(run)]
+            if let section = EarlierVerdicts(in: RunFolderLayout(configuration.run.folder)).section(
+                beside: verdict.student)
+            {
+                summary.sections.append(section)
+            }
             summary.highlights = verdict.highlights(run)
             if BestStudent.choosesByTestedExamples(configuration) {
                 summary.remarks.append(
@@ -153,6 +160,7 @@ package final class EvaluationStage {
                 )
             }
         } else {
+            samplesMayBeCopies = true
             summary.remarks.append(
                 "There is no verdict: it needs \(Trial.fewestExamples) \(noun.plural) in the data and in evaluate.images."
             )
@@ -205,7 +213,7 @@ package final class EvaluationStage {
             + sheet.condition.captions.enumerated().filter { !$0.element.isEmpty }.map { index, caption in
                 let both = [teacher, student].flatMap { $0.samples(index..<index + 1).elements }
                 let raster = kind.raster(of: Tensor(both, Shape([2] + teacher.shape.list.dropFirst())), pair)
-                return .init(caption: "\(caption): teacher, student", png: try PNGFile.encode(raster))
+                return .init(caption: "\(caption): teacher, student", png: try PNGFile.encode(raster), isReal: true)
             }
     }
 
@@ -225,7 +233,9 @@ package final class EvaluationStage {
             ],
             events: try journal.events().map(ReportContents.Event.init))
         try illustrate(&contents)
-        try AtomicFile.write(Report.html(contents), to: folder.report)
+        try AtomicFile.write(Report.html(contents), to: folder.realExamples)
+        try AtomicFile.write(
+            Report.html(contents.withoutRealExamples(samplesMayBeCopies: samplesMayBeCopies)), to: folder.report)
     }
 }
 

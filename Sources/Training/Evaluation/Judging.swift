@@ -168,6 +168,7 @@ package final class Judging {
             )
         }
         let copies = nearest.prefix(2).map { Copies($0, heldOut: nearest[2], compared: originals.count) }
+        if copies.contains(where: \.areFound) { stage.samplesMayBeCopies = true }
         return (copies[0], copies[1])
     }
 }

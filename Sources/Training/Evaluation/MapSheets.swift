@@ -64,13 +64,11 @@ package struct MapSheets {
             })
     }
 
-    /// Writes the sheet of samples above their nearest training examples, if there are any.
-    package func write(_ neighbours: [(sample: [Double], original: [Double])], with writer: SampleWriter) throws
-        -> [ReportContents.Grid]
-    {
+    /// The sheet of samples above their nearest training examples, if there are any.
+    package func grids(of neighbours: [(sample: [Double], original: [Double])]) throws -> [ReportContents.Grid] {
         guard !neighbours.isEmpty else { return [] }
         let sheet = raster([neighbours.map(\.sample), neighbours.map(\.original)].map { Array($0.prefix(columns)) })
-        return [try writer.write(sheet, name: "nearest", "Samples above their nearest training examples")]
+        return [try .init(ofRealExamples: sheet, "Samples above their nearest training examples")]
     }
 
     private func raster(_ rows: [[[Double]]]) -> Raster {

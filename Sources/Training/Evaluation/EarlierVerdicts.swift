@@ -1,0 +1,49 @@
+import DMDEvaluation
+import DMDFiles
+import DMDRuns
+import Foundation
+
+/// The verdicts on the finished students that a run has kept.
+struct EarlierVerdicts {
+    let students: [(folder: String, verdict: Verdict)]
+
+    /// Compares the present student with them; nil if there are none.
+    func section(beside present: Verdict) -> EvaluationSummary.Section? {
+        guard !students.isEmpty else { return nil }
+        let better = students.filter { present.isWorse(than: $0.verdict) }
+            .min {
+                $0.verdict.isSaturated && $1.verdict.isSaturated
+                    ? $0.verdict.distance < $1.verdict.distance : $0.verdict.auc < $1.verdict.auc
+            }
+        let answer =
+            if let folder = better?.folder {
+                "The student is judged worse than an earlier one. To use that, give its folder to dmd2 sample or an export: \(folder.pathForShell)"
+            } else if students.allSatisfy({ $0.verdict.isWorse(than: present) }) {
+                "The student is judged better than it was."
+            } else {
+                "The student is as good as the best earlier one, as far as this test can tell."
+            }
+        let rows = [("now", present)] + students.map { (URL(filePath: $0.folder).lastPathComponent, $0.verdict) }
+        return .init(
+            title: "Has the longer training helped?", sentences: [answer],
+            table: [["", "AUC", "distance", "coverage"]]
+                + rows.map { [$0] + [$1.auc, $1.distance, $1.coverage].map(NumberText.share) })
+    }
+}
+
+extension EarlierVerdicts {
+    private struct Evaluation: Decodable {
+        struct Verdicts: Decodable { let student: Verdict }
+        let verdict: Verdicts
+    }
+
+    /// A student that was never judged is left out.
+    init(in layout: RunFolderLayout) {
+        let decoder = JSONDecoder()
+        decoder.keyDecodingStrategy = .convertFromSnakeCase
+        students = layout.keptRuns.compactMap { kept in
+            FileManager.default.contents(atPath: kept.evaluation)
+                .flatMap { try? decoder.decode(Evaluation.self, from: $0) }.map { (kept.path, $0.verdict.student) }
+        }
+    }
+}
