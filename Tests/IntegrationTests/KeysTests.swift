@@ -99,7 +99,8 @@ extension ProgramTests {
             let address = try await eventually("an address") { live.address() }
 
             let endpoint = try Endpoint(address.endpoint)
-            let dealer = try DealerSocket(Context(), connectingTo: endpoint)
+            let keys = try KeyFolder(#require(address.keys)).clientKeys(.worker)
+            let dealer = try DealerSocket(Context(), connectingTo: endpoint, keys: keys)
             for index in 0..<2000 {
                 let stale = ClientMessage.worker(
                     envelope: .init(

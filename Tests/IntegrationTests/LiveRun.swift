@@ -8,10 +8,10 @@ struct LiveRun {
 
     /// Returns the coordinator's status, or nil if no coordinator answers.
     func status() throws -> RunStatus? {
-        guard let address = address() else { return nil }
+        guard let address = address(), let keys = try? address.keys(for: .status) else { return nil }
         let answer: ServerMessage
         do {
-            answer = try ControlClient(connectingTo: address.endpoint).request(
+            answer = try ControlClient(connectingTo: address.endpoint, keys: keys).request(
                 ClientMessage.control(request: .status), expecting: ServerMessage.self, timeoutMilliseconds: 500)
         } catch MessagingError.noAnswer {
             return nil

@@ -53,9 +53,8 @@ extension ProgramTests {
         func abandoned() async throws {
             let sandbox = try Sandbox()
             try Self.writeSeries(to: sandbox.path("series.npz"))
-            let command = #""$0" choose series.npz --minutes 10 --store | true"#
-            #expect(try await sandbox.run("sh", ["-c", command, Programs.path("dmd2-worker")]).errors.isEmpty)
-            #expect(!FileManager.default.fileExists(atPath: RunFolderLayout(sandbox.path("runs/series")).choices))
+            let command = #"{ "$0" choose series.npz --minutes 10 --for-run; echo $? >&2; } | true"#
+            #expect(try await sandbox.run("sh", ["-c", command, Programs.path("dmd2-worker")]).errors == "1\n")
         }
 
         @Test(
