@@ -69,12 +69,12 @@ class Form:
         return decoded
 
     def condition_arrays(self, conditions: Data, sizes: Mapping[str, list[int]] | None = None) -> dict[str, Array]:
-        """Conditions for samples, as `dmd2` takes them. One with a single row, or just the `sizes` of one, holds for all."""
+        """Conditions for samples, as `dmd2` takes them. A single row holds for all, also with just its `sizes`."""
         wanted = [own for name in self.conditions for own in self.fields if own.name == name]
         sizes = sizes or {}
         labels = [str(from_json(own.label)) for own in wanted] or list(sizes)
-        is_frame_row = hasattr(conditions, "iloc") and conditions.ndim == 1 and set(labels) <= set(map(str, conditions.index))
-        named = dict(conditions.items()) if is_frame_row else by_name(conditions)
+        is_series = hasattr(conditions, "iloc") and conditions.ndim == 1
+        named = dict(conditions) if is_series and {*labels} <= {*map(str, conditions.index)} else by_name(conditions)
         is_row = isinstance(conditions, (tuple, list)) and len(conditions) == len(labels) > 1
         is_row = is_row and not isinstance(conditions[0], (tuple, list))
         is_vector = getattr(conditions, "shape", None) == (len(labels),) and len(labels) > 1
@@ -86,8 +86,8 @@ class Form:
         else:
             named = named or {f"arr_{number}": part for number, part in enumerate(parts)}
             arrays = {str(name): plain(part, str(name)) for name, part in named.items()}
-        own_sizes = {f"arr_{number}": own for number, own in enumerate(sizes.values())} | dict(sizes)
-        arrays = {name: part[None] if list(part.shape) == own_sizes.get(name) else part for name, part in arrays.items()}
+        single = {f"arr_{number}": own for number, own in enumerate(sizes.values())} | dict(sizes)
+        arrays = {name: part[None] if list(part.shape) == single.get(name) else part for name, part in arrays.items()}
         count = max(map(len, arrays.values()), default=0)
         if count == 0:
             raise Error("the conditions are empty; give a row for each example, or leave them out", BAD_DATA)

@@ -45,6 +45,7 @@ def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[
     steps, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
     time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
     waves, mask = json.loads(metadata["student.waves"]), json.loads(metadata.get("student.mask", "null"))
+    hole_flags, gaps = (json.loads(metadata.get(f"student.{key}", "[]")) for key in ("holeFlags", "missing"))
     inputs_of_student = call.conditions + json.loads(metadata.get("student.maskInputs", "[]"))
     names = order if set(order) == set(inputs_of_student) else inputs_of_student
     holders = call.holders(names)
@@ -60,6 +61,7 @@ def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[
         if missing := [name for name in names if name not in named]:
             raise Error(f"the conditions lack {listed(missing)}; give them in the containers that distil got")
         conditions = [like_in_training(named[name], noises[0]) for name in inputs_of_student]
+        conditions = _masked(conditions, mask, hole_flags) if mask else conditions
         y = guess = _guess(baseline, conditions).reshape_as(noises[0]) if baseline else 0
         y = y + sum(_wave(wave, noises[0], steps[0]["noise"]) for wave in waves)
         for c, noise in zip(steps, noises, strict=True):
@@ -68,6 +70,8 @@ def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[
             output = call.prediction(model, [c["input"] * x, times, *known], {})
             y = (c["baseline"] * guess + c["skip"] * x + c["output"] * output).clamp(c["least"], c["most"])
             y = _completed(y, mask, conditions) if mask else y
+        if gaps:
+            y = torch.flatten(y, 1).index_fill(1, noises[0].new_tensor(gaps, dtype=torch.long), np.nan).view_as(noise)
         return call.split(y) if call.arrays else y
 
     return draw
@@ -87,11 +91,24 @@ def _side_by_side(conditions: Data) -> Data:
     return torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
 
 
+def _masked(conditions: list[Data], mask: Mapping[str, Any], hole_flags: list[int]) -> list[Data]:
+    """Checks the mask, and returns the conditions with 0 for the known values in its holes."""
+    places = [list(own) for own in pairwise(accumulate((part[0].numel() for part in conditions), initial=0))]
+    if any(source["places"] not in places for source in mask.values()):
+        raise Error("give the mask and the other conditions in the sizes that the student has learnt them in")
+    flags = conditions[places.index(mask["flags"]["places"])]
+    if ((flags != 0) & (flags != 1)).any():
+        raise Error("the mask must be 1 for the entries that are generated, and 0 for the others")
+    holes = _side_by_side(conditions)[:, hole_flags] == 1
+    return [
+        part.masked_fill(holes.reshape_as(part), 0) if hole_flags and own == mask["known"]["places"] else part
+        for own, part in zip(places, conditions, strict=True)
+    ]
+
+
 def _completed(examples: Data, mask: Mapping[str, Any], conditions: Data) -> Data:
     def entries(source: Mapping[str, Any]) -> Data:
         first, end = source["places"]
-        if (first, end) not in pairwise(accumulate((part[0].numel() for part in conditions), initial=0)):
-            raise Error("give the mask and the other conditions in the sizes that the student has learnt them in")
         places = first + np.arange(examples[0].numel()) // source["repeats"] % (end - first)
         return _side_by_side(conditions)[:, places].reshape_as(examples).to(examples)
 

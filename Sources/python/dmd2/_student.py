@@ -96,7 +96,7 @@ class Student:
         """
         if count is not None and not (isinstance(count, numbers.Integral) and 1 <= count <= 10_000_000):
             raise Error("count is a whole number from 1 to 10,000,000; give conditions as sample(conditions=...)")
-        if each is not None and (count is not None or conditions is None or not isinstance(each, numbers.Integral) or each < 1):
+        if each is not None and (count or conditions is None or not isinstance(each, numbers.Integral) or each < 1):
             raise Error("each is a whole number from 1; give it with conditions, and without count")
         if seed is not None and not (isinstance(seed, numbers.Integral) and 0 <= seed < 2**64):
             raise Error(f"the seed is a whole number from 0, or None for new examples in each call, not {seed!r}")
@@ -117,7 +117,7 @@ class Student:
                 command("sample", self.run, f"--output={output}", *options)
             except Error as failure:
                 text = str(failure).replace(str(file), "the argument conditions")
-                raise Error(text.replace(str(output), f"the samples to {tempfile.gettempdir()}"), failure.code) from None
+                raise Error(text.replace(str(output), f"to {tempfile.gettempdir()}"), failure.code) from None
             with np.load(output) as arrays:
                 samples = form.samples(dict(arrays))
         if seed is UNSTATED_SEED:
@@ -190,7 +190,7 @@ class Student:
         if recorded(self.run, "network.textChannels") != "0" or recorded(self.run, "network.type") in PUBLISHED:
             return [f"--prompt={caption}" for caption in conditions]
         # Versions up to f0eca60 left the names out of the runs that they kept inside another.
-        names = self._json("classes.json") or self.run.name.startswith("teacher-") and self._json("../classes.json") or []
+        names = self._json("classes.json") or self.run.match("teacher-*") and self._json("../classes.json") or []
         labels = [names.index(str(given)) if str(given) in names else given for given in conditions]
         are_numbered = any(name.isdigit() for name in names)
         for given, label in zip(conditions, labels, strict=True):
