@@ -27,7 +27,8 @@ size_t dmd2_condition_count(const dmd2_student *student);
    one example after the other. Both are in the units of the data. The same seed gives the same examples.
    Returns
      0  the examples are made
-     1  no examples: a condition is not finite, is no class, or has a sign that the data do not have
+     1  no examples: a condition is not finite, is no class, or has a sign that the data do not have, or a mask
+        is neither 0 nor 1
      2  the examples are made, but a condition lies outside the range of the data
      3  no examples: float cannot hold these numbers; call dmd2_generate_double */
 int dmd2_generate(const dmd2_student *student, size_t count, const float *conditions, uint64_t seed, float *values);
