@@ -15,7 +15,7 @@ extension TableFile {
     /// Source: NetCDF Classic Format Specification.
     func writeNetCDF(names: [String], _ write: ([UInt8]) throws -> Void) throws {
         var header = NetCDFHeader(taken: names)
-        var stored: [(width: Int, bytes: (Double) -> [UInt8])] = []
+        var stored: [Storage] = []
         for (column, name) in zip(columns, names) {
             let (field, legend) = (column.field, legends[column.field.name])
             let sizes = field.sizes == [1] ? [] : field.sizes
@@ -28,22 +28,17 @@ extension TableFile {
                 let type = NetCDFType(column.kind)
                 let unit = field.unitOfTimes ?? legend?.unit
                 header.add(name, type, dimensions, attributes: unit.map { [("units", $0)] } ?? [])
-                stored.append((field.width, type.bytes))
+                stored.append((type.byteCount, { $1 += type.bytes($0) }))
                 continue
             }
             // So no part of a record needs padding.
             let length = (words.map(\.count).max() ?? 0) / 4 * 4 + 4
             dimensions.append(header.dimension(.init(name: field.name + "_length"), size: length))
             header.add(name, .char, dimensions, attributes: [("_Encoding", "utf-8")])
-            stored.append((field.width, { words[Int($0)] + repeatElement(0, count: length - words[Int($0)].count) }))
+            stored.append((length, { $1 += words[Int($0)] + repeatElement(0, count: length - words[Int($0)].count) }))
         }
         try write(header.bytes(recordCount: count))
-        for batch in batches {
-            let numbers = try columns.map { try $0.numbers(batch) }
-            for row in 0..<batch.count {
-                try write(zip(stored, numbers).flatMap { $1[(row * $0.width)...].prefix($0.width).flatMap($0.bytes) })
-            }
-        }
+        for rows in batches { try write(records(rows, of: columns.indices, stored)) }
     }
 }
 

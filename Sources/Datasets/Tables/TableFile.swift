@@ -119,7 +119,7 @@ package struct TableFile {
     }
 
     /// The rows in parts that memory holds.
-    var batches: [Range<Int>] { (0..<count).batches(ofRowsOf: columns.map(\.field).width) }
+    var batches: [Range<Int>] { (0..<count).batches(ofRowsOf: columns.map(\.field).width, numbers: 1 << 18) }
 
     /// Some rows of the columns at `places`, as records. `storages` are those of all columns.
     func records(_ rows: Range<Int>, of places: Range<Int>, _ storages: [Storage]) throws -> [UInt8] {
