@@ -99,6 +99,9 @@ package struct NoiseSchedule: Sendable {
     /// From the least noise to the most.
     package var range: ClosedRange<Double> { Double(sigma(0))...Double(sigma(Self.levels - 1)) }
 
+    /// s of each step of a discrete process, and of each level in others.
+    package var stepSigmas: [Float] { process.steps }
+
     /// The sigmas of several levels.
     package func sigmas(_ indices: [Int]) -> [Float] { indices.map(sigma) }
 

@@ -23,7 +23,7 @@ public struct Teacher: Sendable {
         let source: ModelSource?
         do { source = try ModelSource(path: path) } catch { throw .file("\(error)") }
         if case .weights(_, let folder?) = source {
-            var configuration = NetworkConfiguration(classes: 1)
+            var configuration = NetworkConfiguration(classes: folder.unet.classes ?? 1)
             configuration.use(folder)
             network = try Network(configuration)
             (weights, decoder) = (try NetworkFile.weights(of: network, path: folder.weights), nil)

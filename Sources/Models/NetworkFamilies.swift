@@ -92,7 +92,7 @@ extension NetworkConfiguration {
         if !patch.isEmpty, !backbone.family.readsPatches {
             return [NetworkFault("network.patch", "is for network.type dit and grid; leave it out")]
         }
-        if width != 0, backbone != .grid || min(resolution, width) == 1 {
+        if width != 0, ![.grid, .unet2D].contains(backbone) || min(resolution, width) == 1 {
             return [NetworkFault("data.width", "is for pictures of at least 2 x 2 and network.type grid; leave it out")]
         }
         if knowsAngles, backbone != .rings {

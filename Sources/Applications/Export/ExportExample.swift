@@ -26,7 +26,8 @@ extension ExportExample {
     private static let sigma: [Float] = [0.01, 0.2, 1, 2.5, 10, 80]
 
     /// For a denoiser. Images are `[N, C, H, W]`. The inputs are `x`, `sigma` `[N]` and `labels` `[N]`. The results are `denoised`
-    /// and, as `bottleneck`, the feature that a discriminator reads. A critic also has `logits` `[N, heads]`.
+    /// and, as `bottleneck`, the feature that a discriminator reads. A critic also has `logits` `[N, heads]`. The student of a
+    /// `UNet2DModel` also has the `noise.K` of each call, and the `examples` that it draws from them.
     ///
     /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network.
     package init(_ export: WeightsExport, configuration: RunConfiguration) throws(CheckpointError) {
@@ -53,6 +54,16 @@ extension ExportExample {
         tensors.append(("denoised", channelsFirst(denoised.value)))
         if export.role == .critic {
             tensors.append(("logits", critic.logits(x, sigma: sigma, condition: condition, .frozen(weights)).value))
+        }
+        if export.role == .student, configuration.network.unet2D != nil {
+            let sampler = StudentSampler(
+                denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
+            let noises = sampler.sigmas.indices.map {
+                RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
+                    .normal(noise.shape, step: 0, firstSample: 0)
+            }
+            tensors += noises.enumerated().map { ("noise.\($0)", channelsFirst($1)) }
+            tensors.append(("examples", channelsFirst(sampler.sample(weights, condition: condition) { noises[$0] })))
         }
         metadata = export.metadata
     }

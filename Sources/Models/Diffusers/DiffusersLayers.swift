@@ -80,25 +80,28 @@ extension SafetensorsFile {
 }
 
 /// diffusers' `Attention` in networks without text: x plus the attention of its pixels to each other, after a group
-/// normalisation.
+/// normalisation, if it has `groups`.
 package struct PixelAttention: Sendable {
-    private let norm: NormalizationLayer
+    private let norm: NormalizationLayer?
     private let attention: AttentionLayer
 
     package init(
-        _ layout: inout ParameterLayout, _ name: String, channels: Int, heads: Int, groups: Int, epsilon: Float
+        _ layout: inout ParameterLayout, _ name: String, channels: Int, heads: Int, groups: Int?, epsilon: Float
     ) {
-        norm = NormalizationLayer(&layout, name + ".group_norm", channels: channels, groups: groups, epsilon: epsilon)
+        norm = groups.map {
+            NormalizationLayer(&layout, name + ".group_norm", channels: channels, groups: $0, epsilon: epsilon)
+        }
         attention = AttentionLayer(&layout, name, .diffusers, channels: channels, heads: heads, hasBias: true)
     }
 
     /// Shapes: x and the result `[N, H, W, channels]`.
     package func callAsFunction(_ x: Variable, _ weights: BoundWeights) -> Variable {
-        attention(norm(x, weights, activates: false), weights, adding: x)
+        attention(norm?(x, weights, activates: false) ?? x, weights, adding: x)
     }
 }
 
 /// diffusers' `ResnetBlock2D`: norm1, SiLU, conv1; plus the embedding, if there is one; norm2, SiLU, conv2; plus x.
+/// With `scale_shift`, the embedding modulates norm2 instead.
 package struct ResnetBlock: Sendable {
     private let norm1: NormalizationLayer
     private let conv1: ConvolutionLayer
@@ -106,16 +109,18 @@ package struct ResnetBlock: Sendable {
     private let norm2: NormalizationLayer
     private let conv2: ConvolutionLayer
     private let shortcut: ConvolutionLayer?
+    private let modulates: Bool
 
     /// `groups` and `epsilon` are those of both norms. `embedding` is the width of the embedding; nil for none.
     package init(
         _ layout: inout ParameterLayout, _ name: String, inputs: Int, outputs: Int, embedding: Int?, groups: Int,
-        epsilon: Float
+        epsilon: Float, modulates: Bool = false
     ) {
+        self.modulates = modulates
         norm1 = NormalizationLayer(&layout, name + ".norm1", channels: inputs, groups: groups, epsilon: epsilon)
         conv1 = ConvolutionLayer(&layout, name + ".conv1", inputs: inputs, outputs: outputs, kernel: 3)
         timeProjection = embedding.map {
-            LinearLayer(&layout, name + ".time_emb_proj", inputs: $0, outputs: outputs)
+            LinearLayer(&layout, name + ".time_emb_proj", inputs: $0, outputs: modulates ? 2 * outputs : outputs)
         }
         norm2 = NormalizationLayer(&layout, name + ".norm2", channels: outputs, groups: groups, epsilon: epsilon)
         conv2 = ConvolutionLayer(&layout, name + ".conv2", inputs: outputs, outputs: outputs, kernel: 3)
@@ -128,8 +133,10 @@ package struct ResnetBlock: Sendable {
     /// Shapes: x `[N, H, W, inputs]`, embedding `[N, E]`, after its SiLU; result `[N, H, W, outputs]`.
     package func callAsFunction(_ x: Variable, embedding: Variable? = nil, _ weights: BoundWeights) -> Variable {
         var h = conv1(x, after: norm1.arguments(weights, activates: true), weights)
-        if let timeProjection, let embedding { h = addToPixels(consume h, timeProjection(embedding, weights)) }
+        let time = embedding.flatMap { timeProjection?($0, weights) }
+        if let time, !modulates { h = addToPixels(consume h, time) }
         return conv2(
-            h, after: norm2.arguments(weights, activates: true), weights, adding: shortcut.map { $0(x, weights) } ?? x)
+            h, after: norm2.arguments(weights, modulation: modulates ? time : nil, activates: true), weights,
+            adding: shortcut.map { $0(x, weights) } ?? x)
     }
 }

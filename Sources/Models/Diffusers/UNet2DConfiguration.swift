@@ -1,23 +1,29 @@
 /// The shape of diffusers' `UNet2DModel`, as its `config.json` has it.
 package struct UNet2DConfiguration: Sendable, Equatable, Codable {
-    /// Side length of the pictures, and their channels.
+    /// Height of the pictures, and their channels.
     package let resolution: Int
     package let imageChannels: Int
     /// The channels of each level, finest first, and whether its blocks have attention. The middle always has.
-    let channels: [Int]
-    let attends: [Bool]
+    package let channels: [Int]
+    package let attends: [Bool]
     /// Residual blocks of a level in the encoder; the decoder has one more.
-    let blocks: Int
+    package let blocks: Int
     /// Channels of an attention head; nil: there is one head.
-    let headChannels: Int?
-    let normGroups: Int
-    let normEpsilon: Float
+    package let headChannels: Int?
+    package let normGroups: Int
+    package let normEpsilon: Float
     /// True if images are padded only below and to the right before they are halved.
-    let padsOnlyEnds: Bool
+    package let padsOnlyEnds: Bool
     /// True if the embedding of a timestep begins with the cosines.
-    let cosinesFirst: Bool
+    package let cosinesFirst: Bool
     /// The frequencies are 10000^(-i / (C/2 - shift)).
-    let frequencyShift: Int
+    package let frequencyShift: Int
+    /// The width of pictures that are not square.
+    package var width: Int?
+    /// The rows of the class embedding, if there is one.
+    package var classes: Int?
+    /// True if the embedding scales and shifts the blocks' norms. Nil, as in the descriptions of earlier runs, if it is added.
+    package var modulates: Bool?
 
     package init(
         resolution: Int, imageChannels: Int, channels: [Int], attends: [Bool], blocks: Int, headChannels: Int?,

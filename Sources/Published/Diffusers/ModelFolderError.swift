@@ -70,14 +70,19 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
         }
     }
 
+    /// The way for any network whose folder is not read.
+    static let inPython = "give the network to dmd2.distil(network, data, schedule=scheduler) in Python"
+
     /// People exchange the scheduler, the pipeline or a part of a model, and save the result. The networks stay the same.
     private static func cure(ofKey key: String, in path: String) -> String {
         if path.hasSuffix("/scheduler_config.json") {
-            "unless the model was trained like this, replace the file by that of the model that it came from"
-        } else if !path.hasSuffix("/model_index.json") {
+            "if the file was exchanged, put back that of the model's training; otherwise \(inPython)"
+        } else if path.contains(#/(^|/)(vae|text_encoder|tokenizer)(_\d)?/[^/]+$/#) {
             "choose another model"
+        } else if !path.hasSuffix("/model_index.json") {
+            inPython
         } else if key == "_class_name" {
-            "if the folder has the parts of such a pipeline, write its name there"
+            "if the folder has the parts of such a pipeline, write its name there; otherwise \(inPython)"
         } else {
             "if this part was exchanged or left out, save the pipeline with the original one"
         }

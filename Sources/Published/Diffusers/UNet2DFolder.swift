@@ -1,4 +1,3 @@
-package import DMDDiffusion
 import DMDFiles
 package import DMDModels
 import Foundation
@@ -6,7 +5,7 @@ import Foundation
 /// A teacher that diffusers wrote: the folder of a `UNet2DModel`, or of a `DDPMPipeline` with one.
 package struct UNet2DFolder: Sendable {
     package let unet: UNet2DConfiguration
-    package let prediction: Prediction
+    let training: RecordedTraining
     /// The path of the file with the weights.
     package let weights: String
 
@@ -24,16 +23,25 @@ package struct UNet2DFolder: Sendable {
         }
         guard let (folder, file) = models.first(where: { $0.1["_class_name"] == "UNet2DModel" }) else { return nil }
         unet = try UNet2DConfiguration(file)
+        let own = "\(folder)/\(WeightFiles.diffusersStem).safetensors"
         let schedulers = ["\(folder)/scheduler_config.json", "\(folder)/../scheduler/scheduler_config.json"]
         guard let found = schedulers.first(where: FileManager.default.fileExists) else {
-            throw .noScheduler(path: folder)
+            guard (try? SafetensorsFile(path: own))?.metadata["role"] == "student" else {
+                throw .noScheduler(path: folder)
+            }
+            throw .otherForm(
+                path: path, cure: "is a student for diffusers, as its README.md shows; name its run instead")
         }
-        let scheduler = try JSONFile(found)
-        try scheduler.require([
-            "beta_schedule": "linear", "beta_start": 0.0001, "beta_end": 0.02, "num_train_timesteps": 1000,
-        ])
-        try scheduler.require(["rescale_betas_zero_snr": false, "trained_betas": .null], orAbsent: true)
-        prediction = try scheduler.prediction()
+        if let index = try? JSONFile("\(folder)/../model_index.json"), index.has("unet"),
+            let part = ["vae", "vqvae"].first(where: index.parts.contains)
+        {
+            throw .otherForm(
+                path: path,
+                cure:
+                    "draws the latents of its \(part); encode your pictures with that, and \(ModelFolderError.inPython)"
+            )
+        }
+        training = try RecordedTraining(JSONFile(found))
         let files = isFile ? [path] : try WeightFiles(in: folder, stem: WeightFiles.diffusersStem).paths
         guard files.count == 1 else { throw .inParts(path: folder) }
         guard FileManager.default.fileExists(atPath: files[0]) else { throw .missing(path: files[0]) }
@@ -47,9 +55,9 @@ extension NetworkConfiguration {
         backbone = .unet2D
         unet2D = folder.unet
         (resolution, imageChannels) = (folder.unet.resolution, folder.unet.imageChannels)
-        conditional = false
-        prediction = folder.prediction
-        noiseSchedule = .ddpm
+        (width, conditional) = (folder.unet.width ?? 0, folder.unet.classes != nil)
+        (prediction, noiseSchedule) = (folder.training.prediction, folder.training.schedule)
+        sigmaData = folder.training.sigmaData ?? sigmaData
     }
 }
 
@@ -59,7 +67,7 @@ extension UNet2DConfiguration {
             [
                 "act_fn": "silu", "add_attention": true, "attn_norm_num_groups": .null, "center_input_sample": false,
                 "class_embed_type": .null, "downsample_type": "conv", "mid_block_scale_factor": 1,
-                "mid_block_type": "UNetMidBlock2D", "num_class_embeds": .null, "resnet_time_scale_shift": "default",
+                "mid_block_type": "UNetMidBlock2D",
                 "time_embedding_dim": .null, "time_embedding_type": "positional", "upsample_type": "conv",
             ], orAbsent: true)
         let channels = try file.counts("block_out_channels")
@@ -70,9 +78,9 @@ extension UNet2DConfiguration {
         }
         let attends = types.map { $0 == "AttnDownBlock2D" }
         try file.require(["up_block_types": .list(attends.reversed().map { $0 ? "AttnUpBlock2D" : "UpBlock2D" })])
-        let resolution = try file.count("sample_size")
+        let sides = try file.counts("sample_size", levels: 2)
         let unit = 1 << (channels.count - 1)
-        guard resolution.isMultiple(of: unit) else {
+        guard sides.allSatisfy({ $0.isMultiple(of: unit) }) else {
             throw file.refusal("sample_size", supported: "a multiple of \(unit)")
         }
         let imageChannels = try file.count("in_channels")
@@ -89,10 +97,35 @@ extension UNet2DConfiguration {
             return file[key] == 1
         }
         self.init(
-            resolution: resolution, imageChannels: imageChannels, channels: channels, attends: attends, blocks: blocks,
+            resolution: sides[0], imageChannels: imageChannels, channels: channels, attends: attends, blocks: blocks,
             headChannels: headChannels, normGroups: normGroups, normEpsilon: Float(epsilon),
             padsOnlyEnds: try !isOne("downsample_padding"),
             cosinesFirst: try file.flag("flip_sin_to_cos", default: true),
             frequencyShift: try isOne("freq_shift") ? 1 : 0)
+        width = sides[1] == sides[0] ? nil : sides[1]
+        classes = file.has("num_class_embeds") ? try file.count("num_class_embeds") : nil
+        switch file["resnet_time_scale_shift"] {
+        case nil, "default": modulates = nil
+        case "scale_shift": modulates = true
+        default: throw file.refusal("resnet_time_scale_shift", supported: "default or scale_shift")
+        }
+    }
+
+    /// A `config.json` with which diffusers builds this network.
+    package var file: String {
+        func number(_ count: Int?) -> JSONValue { count.map { .number(Double($0)) } ?? .null }
+        let size: JSONValue = width.map { [number(resolution), number($0)] } ?? number(resolution)
+        let down: [JSONValue] = attends.map { $0 ? "AttnDownBlock2D" : "DownBlock2D" }
+        let up: [JSONValue] = attends.reversed().map { $0 ? "AttnUpBlock2D" : "UpBlock2D" }
+        return JSONValue.file([
+            "_class_name": "UNet2DModel", "sample_size": size, "in_channels": number(imageChannels),
+            "out_channels": number(imageChannels), "block_out_channels": .list(channels.map(number)),
+            "down_block_types": .list(down), "up_block_types": .list(up), "layers_per_block": number(blocks),
+            "attention_head_dim": number(headChannels), "norm_num_groups": number(normGroups),
+            "norm_eps": .number(Double(normEpsilon)), "downsample_padding": number(padsOnlyEnds ? 0 : 1),
+            "flip_sin_to_cos": .flag(cosinesFirst), "freq_shift": number(frequencyShift),
+            "num_class_embeds": number(classes),
+            "resnet_time_scale_shift": .text(modulates == true ? "scale_shift" : "default"),
+        ])
     }
 }

@@ -24,7 +24,7 @@ struct CheckpointExportCommand: ParsableCommand {
             must be an mlp, dit, grid or rings, without captions and autoencoder. The student of an ONNX teacher becomes .onnx, or \
             .safetensors for the class that the teacher was exported from.
 
-            A student of Stable Diffusion becomes a folder that diffusers reads:
+            A student of Stable Diffusion or of a UNet2DModel becomes a folder that diffusers reads:
 
               dmd2 checkpoint export runs/stable-diffusion --role student --output student
 
@@ -79,10 +79,16 @@ struct CheckpointExportCommand: ParsableCommand {
     private func write() throws {
         let folder = try argument.folder()
         let configuration = try folder.configuration()
-        let isFolder = configuration.teacher.model != nil && role == .student && !output.hasSuffix(".safetensors")
+        let ending = URL(filePath: output).pathExtension
+        let isOfDiffusers =
+            configuration.teacher.model != nil || configuration.network.unet2D != nil && ending.first?.isLetter != true
+        let isFolder = isOfDiffusers && role == .student && !output.hasSuffix(".safetensors")
         for path in [output, example].compactMap(\.self) {
             try configuration.checkIsNoInput(path)
             try OutputPath(path, isFolder: isFolder && path == output).check(inputs: [])
+        }
+        if isFolder, FileManager.default.fileExists(atPath: output) {
+            throw CommandFailure(.runFolderUnusable, "--output \(output) exists already; choose another name")
         }
         if let example, OutputPath.place(example) == OutputPath.place(output) {
             throw CommandFailure(.usage, "--example \(example) would replace --output; choose another name")
@@ -108,17 +114,20 @@ struct CheckpointExportCommand: ParsableCommand {
         if isOfModel, role == .critic, example != nil {
             throw CommandFailure(.usage, "--example shows what a student draws; leave it out, or use --role student")
         }
-        let ending = URL(filePath: output).pathExtension
-        if !(isOfModel && role == .student), ending != "safetensors", ending.first?.isLetter == true {
+        let unet = isFolder ? UNet2DStudent(export) : nil
+        if !(isOfModel && role == .student), unet == nil, ending != "safetensors", ending.first?.isNumber != true {
             throw CommandFailure(
                 .usage,
-                "--output \(output): .\(ending) is no known format; use .safetensors, or .c or .onnx for a student"
-            )
+                "--output \(output): \(ending.isEmpty ? "this network becomes no folder" : ".\(ending) is no known format"); "
+                    + "use .safetensors, or .c or .onnx for a student")
         }
         let (fingerprint, tensors) =
             isOfModel && role == .student
             ? try writeStudentOfModel(export, configuration)
-            : (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
+            : (
+                try unet?.write(to: output, inHalfPrecision: half) ?? export.write(to: output, inHalfPrecision: half),
+                export.tensors.count
+            )
         if let example, !isOfModel { try ExportExample(export, configuration: configuration).write(to: example) }
         try show(export, fingerprint, step: checkpoint.manifest.step, tensors: tensors)
     }
@@ -213,9 +222,6 @@ struct CheckpointExportCommand: ParsableCommand {
         _ export: WeightsExport, _ configuration: RunConfiguration
     ) throws -> (FileFingerprint, tensors: Int) {
         let isFolder = !output.hasSuffix(".safetensors")
-        if isFolder, FileManager.default.fileExists(atPath: output) {
-            throw CommandFailure(.runFolderUnusable, "--output \(output) exists already; choose another name")
-        }
         ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let (seed, alpha) = (configuration.run.seed, configuration.distil.loraAlpha)
         if isFolder {

@@ -250,23 +250,28 @@ struct SampleCommand: ParsableCommand {
         }
     }
 
-    /// Pictures of a published network, which knows neither words nor labels.
+    /// Pictures of a published network, which knows no words.
     private func drawPictures(ofTeacher path: String) throws {
-        guard !prompts.areGiven, labels == nil, each == nil, !choosesWeights, !stableDiffusion.areGiven,
+        guard !prompts.areGiven, each == nil, !choosesWeights, !stableDiffusion.areGiven,
             output == nil || format == .png || format == .folder
         else {
             throw CommandFailure(
                 .usage,
-                "\(path) draws pictures without words or labels: use only --images, --seed, and --output with a .png file or a folder"
+                "\(path) draws pictures without words: use only --images, --labels, --seed, and --output with a .png file or a folder"
             )
         }
         let output = try outputPath(of: URL(fileURLWithPath: path).lastPathComponent)
         var teacher = try Teacher(contentsOf: path)
-        let count = images ?? 16
+        let (count, classes) = (images ?? 16, 0..<teacher.network.classes)
+        let asked = labels?.values ?? Array(classes)
+        guard asked.allSatisfy(classes.contains) else {
+            let known = classes.count == 1 ? "no classes; leave it out" : "the classes 0 to \(classes.count - 1)"
+            throw CommandFailure(.usage, "--labels: \(path) has \(known)")
+        }
         var display = StepsDisplay()
         let pictures = SampledImages(count: count, batch: 32, cellSize: 2 * teacher.network.resolution) { range in
             teacher.firstImage = range.lowerBound
-            return try teacher.images(labels: range.map { _ in 0 }, seed: seed ?? 0) {
+            return try teacher.images(labels: range.map { asked[$0 % asked.count] }, seed: seed ?? 0) {
                 display.show("pictures", step: range.lowerBound + $0, of: count)
             }
         }

@@ -1,7 +1,8 @@
-"""Records two small networks of diffusers' class UNet2DModel beside this file, and what diffusers computes with them.
+"""Records three small networks of diffusers' class UNet2DModel beside this file, and what diffusers computes with them.
 
 `old` is like the networks that Google published in 2022, with the weights' names of that time. `new` has today's
-defaults. The weights are random. Needs torch, diffusers and safetensors.
+defaults. `classes` has these, oblong pictures and `scale_shift`. The weights are random.
+Needs torch, diffusers and safetensors.
 """
 
 from pathlib import Path
@@ -17,6 +18,7 @@ KINDS = {
         "attention_head_dim": None, "downsample_padding": 0, "flip_sin_to_cos": False, "freq_shift": 1, "norm_eps": 1e-6,
     },
     "new": {"attention_head_dim": 4},
+    "classes": {"sample_size": (8, 12), "num_class_embeds": 3, "resnet_time_scale_shift": "scale_shift"},
 }
 OLD_NAMES = {"to_q": "query", "to_k": "key", "to_v": "value", "to_out.0": "proj_attn"}
 
@@ -25,9 +27,9 @@ def main():
     for name, options in KINDS.items():
         torch.manual_seed(1)
         folder = Path(__file__).parent / name
-        network = UNet2DModel(**SHAPE, **BLOCKS, **options)
-        sample, timesteps = torch.randn(2, 3, 8, 8, requires_grad=True), torch.tensor([3, 700])
-        output = network(sample, timesteps).sample
+        network = UNet2DModel(**SHAPE | BLOCKS | options)
+        sample = torch.randn(2, 3, *options.get("sample_size", (8, 8)), requires_grad=True)
+        output = network(sample, torch.tensor([3, 700]), torch.tensor([2, 0]) if name == "classes" else None).sample
         output.square().mean().backward()
         network.save_config(folder)
         DDPMScheduler().save_config(folder)
