@@ -49,6 +49,7 @@ BAD_ENDING = re.compile(
 # The command's cures, as a caller in Python follows them.
 CURES = {
     r"--(fresh|named)": r"\1=True",
+    r"--allow-copies": "allow_copies=True",
     r"more --minutes": "more minutes",
     r"give it --minutes (\d+)": r"give it minutes=\1",
     r"say it in network\.unconditional": "say it as unconditional=...",
