@@ -12,13 +12,15 @@ Inputs are named after their content. So none replaces a file, and a name tells 
 
 from __future__ import annotations
 
+import fcntl
 import json
+import os
 import re
 import shutil
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from ._messages import BAD_DATA, UNUSABLE_FOLDER, Error
@@ -50,7 +52,21 @@ def stored_input(run: Path, kind: str) -> Path | None:
     folder = Path(recorded(run, KEYS[kind])).parent
     if not re.fullmatch(rf"{kind}-[0-9a-f]{{{DIGEST_LENGTH}}}", folder.name):
         return None
-    return run.parent / folder.name if (run.parent / folder.name).exists() or not folder.exists() else folder
+    places = [*(above / folder.name for above in run.parents[:3]), folder]  # such as run/previous/student-800
+    return next(filter(Path.exists, places), places[0])
+
+
+@contextmanager
+def _locked(path: Path) -> Iterator[None]:
+    with ExitStack() as stack:
+        try:
+            stack.callback(os.close, descriptor := os.open(path, os.O_RDONLY))
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError as failure:
+            reason = "another call uses it" if isinstance(failure, BlockingIOError) else failure.strerror
+            raise Error(f"cannot lock {path}: {reason}; name another folder", UNUSABLE_FOLDER) from failure
+        stack.callback(fcntl.flock, descriptor, fcntl.LOCK_UN)  # A DataLoader's workers may keep the descriptor.
+        yield
 
 
 class Folder:
@@ -66,7 +82,7 @@ class Folder:
     @classmethod
     @contextmanager
     def opened(cls, name: PathName | None, fresh: bool) -> Iterator[Folder]:
-        """What no run has begun with is removed again, and so is such a folder that nobody named."""
+        """Locks the folder. What no run has begun with is removed again, and so is such a folder that nobody named."""
         path = Path("runs" if name is None else name).absolute()
         if path.name == "run" and (path / "run.yaml").exists() and not (path / "run").exists():  # a Student's `run`
             path = path.parent
@@ -76,15 +92,16 @@ class Folder:
                 path = Path(tempfile.mkdtemp(prefix=time.strftime("%Y-%m-%d-%H%M-"), dir=path))
         except OSError as failure:
             raise Error(f"cannot make {path}: {failure.strerror}; name another folder", UNUSABLE_FOLDER) from failure
-        folder = cls(path, fresh)
-        try:
-            yield folder
-        finally:
-            for kind, added in folder._added:
-                if stored_input(folder.run, kind) != added:
-                    shutil.rmtree(added)
-            if name is None and not (folder.run / "journal.sqlite").exists():
-                shutil.rmtree(path)
+        with _locked(path):
+            folder = cls(path, fresh)
+            try:
+                yield folder
+            finally:
+                for kind, added in folder._added:
+                    if stored_input(folder.run, kind) != added:
+                        shutil.rmtree(added)
+                if name is None and not (folder.run / "journal.sqlite").exists():
+                    shutil.rmtree(path)
 
     @contextmanager
     def draft(self) -> Iterator[Path]:
@@ -101,10 +118,11 @@ class Folder:
         if self.continues and Path(recorded(self.run, KEYS[kind])).parent.name != place.name:
             raise self.refusal(OTHERS.get(kind, f"other {kind}"))
         if not place.exists():
-            place.mkdir()
+            place.mkdir(0o700)
             self._added.append((kind, place))
         for file in draft.iterdir():
             if not (place / file.name).exists():
+                file.chmod(0o600)  # Nothing tells who may read what was in memory. The run follows its inputs.
                 file.rename(place / file.name)
         return place
 
