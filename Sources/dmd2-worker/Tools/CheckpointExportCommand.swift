@@ -86,6 +86,7 @@ struct CheckpointExportCommand: ParsableCommand {
         for path in [output, example].compactMap(\.self) {
             try configuration.checkIsNoInput(path)
             try OutputPath(path, isFolder: isFolder && path == output).check(inputs: [])
+            folder.layout.readers(at: path).limitNewFiles()
         }
         if isFolder, FileManager.default.fileExists(atPath: output) {
             throw CommandFailure(.runFolderUnusable, "--output \(output) exists already; choose another name")

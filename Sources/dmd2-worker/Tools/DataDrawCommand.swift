@@ -58,8 +58,9 @@ struct DataDrawCommand: ParsableCommand {
         }
         if !given.contains("teacher.sampler") { draft.teacher.sampler = draft.needsSingleSteps ? .ddim : .dpmSolver }
         if !given.contains("evaluate.teacherHeunSteps") { draft.evaluate.teacherHeunSteps = 20 }
-        try AtomicFile.checkPlace(output)
         try draft.checkIsNoInput(output)
+        try OutputPath(output).check(inputs: [])
+        draft.readersOfInputs(at: output).limitNewFiles()
         let data = try DrawnData(draft, conditionsIn: conditions)
         let count = try examples ?? affordableCount(of: data)
         var display = StepsDisplay()

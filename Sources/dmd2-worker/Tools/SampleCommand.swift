@@ -167,6 +167,8 @@ struct SampleCommand: ParsableCommand {
 
     func run() throws {
         try DeviceChoice(device).start()
+        let sources = [network, conditionsFile, prompts.file].compactMap(\.self).filter(DurableFolder.isFile)
+        Readers(of: sources, at: output ?? ".").limitNewFiles()
         if let output {
             try OutputPath(output, isFolder: format == .folder).check(
                 inputs: [
@@ -344,6 +346,7 @@ struct SampleCommand: ParsableCommand {
         let folder = try RunFolder(argumentOrLatest: network)
         let configuration = try folder.configuration()
         if let output { try configuration.checkIsNoInput(output) }
+        folder.layout.readers(at: output ?? ".").limitNewFiles()
         guard let teacher = configuration.teacher.model else { return nil }
         if prompts.teacher {
             if choosesWeights {
