@@ -234,8 +234,9 @@ import Testing
     func par04(kind: ArrayTransform.Kind) throws {
         let folder = try TemporaryFolder()
         let parts = try Self.student(kind, sigmas: [2.5, 0.5])
-        try Student(parts.description, parts.weights).writeONNX(
-            to: folder.path + "/par04.onnx", about: [], for: Self.mesh.form)
+        try AtomicFile.write(
+            Student(parts.description, parts.weights).onnxFile(about: [], for: Self.mesh.form),
+            to: folder.path + "/par04.onnx")
         let examples = try Student(parts.description, parts.weights).examples(conditions: Self.conditions, seed: 7)
         let inputs = (Self.conditions + [[1e6]]).enumerated().map { number, conditions in
             let noise = (0..<2).flatMap { call in
