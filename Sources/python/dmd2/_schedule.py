@@ -11,9 +11,7 @@ from ._types import Data
 # What other programs call the predictions.
 SYNONYMS = {"pred_noise": "epsilon", "v_prediction": "v", "pred_v": "v", "sample": "x0", "pred_x0": "x0"}
 SYNONYMS["flow_prediction"] = "flow"
-WRAP = (
-    "wrap the model in a small module that returns the clean example of x + sigma * noise, with prediction='denoiser'"
-)
+WRAP = "wrap the model so that it returns the clean example of x + sigma * noise, with prediction='denoiser'"
 
 
 def training_keys(schedule: Data, prediction: str | None) -> dict[str, Data]:
@@ -30,11 +28,12 @@ def training_keys(schedule: Data, prediction: str | None) -> dict[str, Data]:
         text = schedule
     elif kind.startswith("FlowMatch") or config.get("use_flow_sigmas"):
         for key in filter(config.get, ("invert_sigmas", "use_dynamic_shifting", "stages")):
-            refuse(key, "describe your model's flow in a text, such as schedule='flow shift=3 time=remaining'")
+            refuse(key, "describe the flow in a text, such as schedule='flow shift=3', with time= if that differs")
+        if recorded and (stated or usual) in ("epsilon", "v"):
+            refuse("prediction_type", f"a flow needs 'flow_prediction' or 'sample'; otherwise {WRAP}")
         if (time := {1000: "index", 1: "fraction"}.get(config.get("num_train_timesteps", 1000))) is None:
             refuse("num_train_timesteps", "wrap the model so that it takes t, with schedule='flow time=fraction'")
-        shift = getattr(schedule, "shift", config.get("flow_shift", config.get("shift", 1)))
-        text, usual = f"flow shift={shift} time={time}", usual or "flow"
+        text, usual = f"flow shift={config.get('flow_shift', config.get('shift', 1))} time={time}", usual or "flow"
     elif "sigma_max" in config and not hasattr(schedule, "betas"):
         text = f"karras sigmaMin={config['sigma_min']} sigmaMax={config['sigma_max']} rho={config.get('rho', 7)}"
         if kind.startswith("ScoreSdeVe"):
@@ -49,18 +48,11 @@ def training_keys(schedule: Data, prediction: str | None) -> dict[str, Data]:
     else:
         if config.get("timestep_type") == "continuous" and usual == "v" and stated != "denoiser":
             refuse("timestep_type", WRAP)
-        text = "betas " + " ".join(
-            map(str, _betas(schedule, is_of_diffusers=bool(recorded or "trained_betas" in config)))
-        )
+        text = "betas " + " ".join(map(str, _betas(schedule, is_of_diffusers="trained_betas" in config)))
     # Many make a scheduler only for its betas, so its default says nothing against what they state.
-    if (
-        recorded
-        and stated not in (None, usual, "denoiser")
-        and "prediction_type" not in config.get("_use_default_values", ())
-    ):
-        raise Error(
-            f"prediction is {prediction!r}, but the {kind} has prediction_type={recorded!r}; correct one of them"
-        )
+    is_set = recorded and "prediction_type" not in config.get("_use_default_values", ())
+    if is_set and stated not in (None, usual, "denoiser"):
+        raise Error(f"prediction is {prediction!r}, but the {kind} has prediction_type={recorded!r}; correct one")
     return {"network.prediction": stated or usual, "network.noiseSchedule": text, "network.sigmaData": sigma_data}
 
 
