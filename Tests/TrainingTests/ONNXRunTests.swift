@@ -172,7 +172,8 @@ struct ONNXRunTests {
             try writeArrays(
                 to: path,
                 [("latitude", [3], { $0.map { _ in 2 } }), ("coarse", [3] + sizes, { $0.flatMap { _ in map } })])
-            return try PlainArrayKind(configuration).conditions(inFile: path)
+            let given = try PlainArrayKind(configuration).conditions(inFile: path)
+            return try given.rows(0..<given.count)
         }
         for sizes in [[4, 4], [1, 4, 4], [16]] {
             #expect(try conditions(sizes).map { $0.prefix(2) } == [[2, 1], [2, 1], [2, 1]])
@@ -190,7 +191,8 @@ struct ONNXRunTests {
                     let width = sizes.reduce(1, *)
                     return (name, [1] + sizes, { _ in [Float](repeating: Float(width), count: width) })
                 })
-            return try PlainArrayKind(configuration).conditions(inFile: path)
+            let given = try PlainArrayKind(configuration).conditions(inFile: path)
+            return try given.rows(0..<given.count)
         }
         #expect(try conditions(["arr_1": [4, 4], "arr_0": []]) == [[1] + Array(repeating: 16, count: 16)])
         #expect(try conditions(["arr_0": [17]]) == [Array(repeating: 17, count: 17)])

@@ -1,6 +1,7 @@
 import DMDApplications
 import DMDDatasets
 import DMDDiffusion
+import DMDLibrary
 import DMDModels
 import DMDRuns
 import DMDTensors
