@@ -74,32 +74,20 @@ package enum UnicodeText {
     }
 
     private static func withMarks(_ bytes: [UInt8]) -> String? {
-        if bytes.starts(with: [0xFF, 0xFE, 0, 0]) { return text(bytes, as: UTF32.self, isBigEndian: false) }
-        if bytes.starts(with: [0, 0, 0xFE, 0xFF]) { return text(bytes, as: UTF32.self, isBigEndian: true) }
-        if bytes.starts(with: [0xFF, 0xFE]) { return text(bytes, as: UTF16.self, isBigEndian: false) }
-        if bytes.starts(with: [0xFE, 0xFF]) { return text(bytes, as: UTF16.self, isBigEndian: true) }
+        func text(_ encoding: String.Encoding) -> String? {
+            // Foundation would drop the half of a letter at which a file is cut off.
+            bytes.count.isMultiple(of: encoding == .utf32 ? 4 : 2) ? String(data: Data(bytes), encoding: encoding) : nil
+        }
+        if bytes.starts(with: [0xFF, 0xFE, 0, 0]) || bytes.starts(with: [0, 0, 0xFE, 0xFF]) { return text(.utf32) }
+        if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) { return text(.utf16) }
         // In UTF-16, every Latin letter has a zero byte. It is the first of the two if the highest byte comes first.
         var zeros = [0, 0]
         for (index, byte) in bytes.enumerated() where byte == 0 { zeros[index % 2] += 1 }
         if 4 * (zeros[0] + zeros[1]) > bytes.count && zeros[0] != zeros[1] {
-            let text = text(bytes, as: UTF16.self, isBigEndian: zeros[0] > zeros[1])
+            let text = text(zeros[0] > zeros[1] ? .utf16BigEndian : .utf16LittleEndian)
             return text?.unicodeScalars.contains("\0") == true ? nil : text
         }
         return String(validating: bytes, as: UTF8.self)
-    }
-
-    private static func text<Encoding: Unicode.Encoding>(
-        _ bytes: [UInt8], as encoding: Encoding.Type, isBigEndian: Bool
-    ) -> String? where Encoding.CodeUnit: FixedWidthInteger {
-        let size = MemoryLayout<Encoding.CodeUnit>.size
-        guard bytes.count % size == 0 else { return nil }
-        let units = stride(from: 0, to: bytes.count, by: size).map { start in
-            let unit = bytes[start..<start + size]
-            return (isBigEndian ? Array(unit) : unit.reversed()).reduce(0 as Encoding.CodeUnit) {
-                $0 << 8 | Encoding.CodeUnit($1)
-            }
-        }
-        return String(validating: units, as: encoding)
     }
 }
 
