@@ -160,6 +160,22 @@ struct RecipeChoiceTests {
         return try chosen(for: files.folder, minutes: album.minutes, album.overrides)
     }
 
+    @Test("Pictures are grey if all are, however they are saved, and no caption is cut", arguments: [1, 3])
+    func coloursAndCaptions(channels: Int) throws {
+        try DurableFolder.create(files.folder)
+        for number in 0..<100 {
+            var samples = (0..<192).map { UInt8($0 / 3 + number) }
+            if number == 98, channels == 3 { samples[0] = 0 }
+            try AtomicFile.write(
+                PNGFile.encode(Raster(width: 8, height: 8, channels: 3, samples: samples)),
+                to: "\(files.folder)/\(number).png")
+            let caption = String(repeating: "a thing ", count: number == 98 ? 14 : 1)
+            try AtomicFile.write(Array(caption.utf8), to: "\(files.folder)/\(number).txt")
+        }
+        let network = try chosen(for: files.folder).network
+        #expect(network.imageChannels == channels && network.textWords == 32)
+    }
+
     @Test("The file says why a key has its value")
     func reasons() throws {
         let recipe = try Recipe(source: "digits", minutes: 1, calls: 1, overrides: ["distil.minIndex=30"], cores: 2) {

@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDDatasets
+import DMDDiffusion
 import DMDFiles
 import DMDModels
 package import DMDRules
@@ -29,10 +30,22 @@ extension PictureKind {
         draft.set("as the pictures are, at a size that the time allows") { run in
             (run.network.resolution, run.network.width) = (size.height, size.width == size.height ? 0 : size.width)
         }
+        let saved = pictures.map(\.channels).max() ?? 3
+        // Networks that somebody brings expect the channels that the files have.
+        let isFree =
+            !draft.run.teacher.isGiven && draft.run.distil.features.isEmpty && draft.run.data.autoencoder.isEmpty
+        let channels = isFree ? channels(of: survey.pictures) ?? saved : saved
         draft.set("as the pictures are") { run in
-            run.network.imageChannels = pictures.map(\.channels).max() ?? 3
+            run.network.imageChannels = channels
             (run.network.classes, run.network.conditional) = (survey.classCount, survey.classCount > 1)
             run.network.textChannels = survey.hasCaptions ? 64 : 0
+        }
+        draft.set("as long as the captions are") { run in
+            var tooLong = survey.captions
+            for words in [16, 24, 32, 48, 64, 96, 128, 192, 256] where !tooLong.isEmpty {
+                run.network.textWords = words
+                tooLong = run.network.tooLong(tooLong)
+            }
         }
         if size != usual, !draft.givenKeys.contains("data.resolution") {
             draft.notes.append(
@@ -40,6 +53,20 @@ extension PictureKind {
                     + "--set data.resolution and data.width, give larger ones")
         }
         return Survey(draft.run.network.exampleShape, count: survey.pictures.count)
+    }
+
+    /// 3 if any picture has colours, and 1 if all are grey, however they are saved. Nil if a few seconds of reading do not tell.
+    private static func channels(of pictures: [StoredFile]) -> Int? {
+        var (values, pixelCount) = (PictureValues(count: pictures.count), 0)
+        for file in pictures.spread(atMost: 32) + pictures {
+            guard let picture = try? file.picture() else { continue }
+            if picture.channels > 1 { values.add(picture) }
+            if values.hasColours { return 3 }
+            // Opening a file costs as much as some thousand pixels.
+            pixelCount += max(1 << 11, picture.width * picture.height * picture.channels)
+            if pixelCount > 1 << 27 { return nil }
+        }
+        return 1
     }
 }
 
