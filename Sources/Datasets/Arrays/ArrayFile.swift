@@ -145,7 +145,7 @@ package enum ArrayFile {
         -> any NumberArray
     {
         switch expectedFormat(path) {
-        case .npy: try NPYFile(path: path).array(name)
+        case .npy: try NPYFile.open(path).array(name)
         case .npz: try NPZFile.open(path).array(name)
         case .netCDF3: try NetCDF3File(path: path).array(name)
         case .text: try TextTable.open(path, hints).array(name)
@@ -179,7 +179,7 @@ package enum ArrayFile {
     {
         var contents = ArrayContents()
         switch expectedFormat(path) {
-        case .npy: contents.add("", columns: try NPYFile(path: path).columns)
+        case .npy: contents.add("", columns: try NPYFile.open(path).columns)
         case .npz: contents = try NPZFile.open(path).contents
         case .netCDF3: contents.arrays = try NetCDF3File(path: path).names
         case .text:

@@ -1,4 +1,6 @@
 import DMDFiles
+import Foundation
+import Synchronization
 
 /// An array that NumPy has saved with `numpy.save`, or that lies in an npz file. A structured array is a table.
 ///
@@ -26,7 +28,14 @@ struct NPYFile: Sendable {
         let bytes: Range<Int>
     }
 
-    init(path: String) throws(DatasetError) { try self.init(OpenFile(path: path), name: path) }
+    /// The columns of a table are opened and read one after the other, and all need the same header and the same rows.
+    private static let opened = FileCache<NPYFile>()
+    private static let lastRows = Mutex<(file: UUID?, places: Range<Int>, bytes: [UInt8])>((nil, 0..<0, []))
+    private let identity = UUID()
+
+    static func open(_ path: String) throws(DatasetError) -> Self {
+        try opened.value(path) { (path) throws(DatasetError) in try Self(OpenFile(path: path), name: path) }
+    }
 
     /// Reads the header. `name` is the path of the file, and the array's name if the file has several.
     init(_ content: any ByteSource, name: String) throws(DatasetError) {
@@ -132,10 +141,16 @@ struct NPYFile: Sendable {
     /// A member's bytes in the elements at these places of the file.
     fileprivate func bytes(of member: Member, _ places: Range<Int>) throws(DatasetError) -> [UInt8] {
         let size = elementByteCount
+        func read(_ part: Range<Int>) throws(DatasetError) -> [UInt8] {
+            try content.bytes(firstByte + part.lowerBound * size..<firstByte + part.upperBound * size)
+        }
+        if member.bytes.count == size { return try read(places) }
         var own: [UInt8] = []
-        for part in member.bytes.count == size ? [places] : places.batches(ofRowsOf: size) {
-            let bytes = try content.bytes(firstByte + part.lowerBound * size..<firstByte + part.upperBound * size)
-            if member.bytes.count == size { return bytes }
+        for part in places.batches(ofRowsOf: size, numbers: 1 << 23) {
+            let bytes = try Self.lastRows.withLock { (kept) throws(DatasetError) in
+                if kept.file != identity || kept.places != part { kept = (identity, part, try read(part)) }
+                return kept.bytes
+            }
             for start in stride(from: member.bytes.lowerBound, to: bytes.count, by: size) {
                 own += bytes[start..<start + member.bytes.count]
             }
