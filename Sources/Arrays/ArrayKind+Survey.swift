@@ -59,7 +59,8 @@ extension ArrayKind {
         if !run.teacher.isGiven { draft.set("full for tables") { $0.data.whitening = 1 } }
         (draft.run.network.backbone, draft.run.network.readsMaps) = (.mlp, false)
         try readFiles(into: &draft.run)
-        var survey = Survey(draft.run.network.exampleShape, count: arrays.count)
+        // Rows of gaps count only now.
+        var survey = Survey(draft.run.network.exampleShape, count: try Self(draft.run).open().count)
         survey.description = "rows of \(counted(columnCount, arrays.form == nil ? "number" : "column"))"
         return survey
     }

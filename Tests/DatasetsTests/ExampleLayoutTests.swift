@@ -101,16 +101,16 @@ struct ExampleLayoutTests {
         try Data(bytes).write(to: URL(filePath: "\(folder)/\(name)"))
     }
 
-    @Test("Files that name different units are noticed")
+    @Test("Files that name different units are refused")
     func units() throws {
         for (name, unit) in [("a.nc", "K"), ("b.nc", "K"), ("c.nc", "degC")] { try writeTemperatures(name, unit: unit) }
         func doubt(_ files: [String]) throws -> String? {
             try ArrayData(files: files.map { "\(folder)/\($0)" }, values: ["t2m"], conditions: []).doubts.first
         }
         #expect(try doubt(["a.nc", "b.nc"]) == nil)
-        #expect(
-            try doubt(["a.nc", "b.nc", "c.nc"])
-                == "the unit is K in \(folder)/a.nc, t2m, but degC in \(folder)/c.nc, t2m; convert one of them")
+        #expect { try doubt(["a.nc", "b.nc", "c.nc"]) } throws: {
+            "\($0)".contains("c.nc, t2m cannot be used: its unit is degC, but that of \(folder)/a.nc, t2m is K")
+        }
     }
 
     @Test("A folder with pictures or folders beside an array is no folder of arrays")

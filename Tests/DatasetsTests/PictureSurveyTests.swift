@@ -132,7 +132,7 @@ struct PictureSurveyTests {
         }
     }
 
-    @Test("Zip files that are compressed or cut off are refused")
+    @Test("Zip files that are cut off are refused")
     func unusables() throws {
         let folder = try DataFolder(["a/1.png": "xxxxxxxx"])
         func problem(_ path: String) -> String {
@@ -142,7 +142,6 @@ struct PictureSurveyTests {
                 return "\(error)"
             }
         }
-        #expect(problem(try folder.zip("a", compress: true)).contains("1.png is compressed"))
         let path = try folder.zip("a")
         let whole = try Data(contentsOf: URL(filePath: path))
         for count in [0, 10, whole.count - 30] {

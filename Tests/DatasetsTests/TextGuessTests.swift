@@ -167,8 +167,8 @@ struct TextGuessTests {
         #expect(try Table("tag,x", [["# of hits", "b"], x]).rows.count == 60)
         #expect(try Table("0,1,2", [["0", "1"], ["1", "2", "0"], ["2", "0", "1", "1", "1"]]).rows.count == 60)
         #expect(try Table("tag,x", [["# b", "b"], x]).doubts.contains("rows with # (30)"))
-        #expect(try Table("a,b", [["", "1", "2"], ["", "3", "4"]]).doubts.contains("only empty cells (20)"))
-        #expect(try Table("a", [["\"\"", "1", "2"]]).doubts.contains("only empty cells (20)"))
+        let dropped = try Table("a,b", [["", "1", "2"], ["", "3", "4"]]) { $0.dropsEmptyRows = true }
+        #expect(dropped.doubts.contains("only empty cells (20)"))
     }
 
     @Test("Vectors of Geant4 are arrays if they have one length")

@@ -51,7 +51,7 @@ struct TextTableTests {
             "plain title.csv": text(["Events of run 17", ""] + clean),
             "units.csv": text([clean[0], "name,MeV,rad,count"] + clean.dropFirst()),
             "dashes.csv": text([clean[0], ",MeV,-,-"] + clean.dropFirst()),
-            "empty rows.csv": text([""] + clean.flatMap { [$0, ",,,", "  "] }),
+            "empty rows.csv": text([""] + clean.flatMap { [$0, "  "] } + [",,,", ",,,"]),
             "comments.csv": text(["# a, \"b"] + clean + ["# end"]),
             "trailing separator.csv": text(clean.map { $0 + "," }), "second column.csv": text(clean.map { "," + $0 }),
             "pandas.csv": text(clean.enumerated().map { ($0 == 0 ? "" : "\($0 - 1)") + "," + $1 }),
@@ -85,7 +85,7 @@ struct TextTableTests {
                 Field(name: "kind", kind: .uint8, words: ["e-", "gamma"]), Field(name: "E"), Field(name: "eta"),
                 Field(name: "hits", kind: .int64),
             ])
-        let isNoted = ["title", "units", "dashes", "pandas", "r.txt", "empty rows"].contains { name.contains($0) }
+        let isNoted = ["title", "units", "dashes", "pandas", "r.txt"].contains { name.contains($0) }
         #expect(data.doubts.isEmpty != isNoted, "\(data.doubts)")
     }
 

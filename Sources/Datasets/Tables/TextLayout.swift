@@ -155,9 +155,12 @@ struct TextLayout: Sendable {
         if layout.numberShare > 0.5 { return layout.columnCount > 1 || start.contains(DecimalMark.point.rawValue) }
         let phraseCount = rows.cells.indices.count { rows[$0].contains(TextRecords.blanks) }
         let isSpaced = layout.separator == TextRecords.blanks || start.contains([layout.separator, TextRecords.blanks])
-        return layout.columnCount > 1 && layout.evidence.mostRowsFit && 2 * phraseCount < layout.columnCount
-            && (!isSpaced
-                || layout.numberShare > 0 && (layout.separator != TextRecords.blanks || layout.evidence.namesFit))
+        guard layout.columnCount > 1, layout.evidence.mostRowsFit else { return false }
+        guard isSpaced else { return layout.columnCount > 2 || phraseCount == 0 }
+        // A few sentences can have one length by chance.
+        return start.count { $0 == TextRecords.noSeparator } >= 8 && 2 * phraseCount < layout.columnCount
+            && layout.numberShare > 0
+            && (layout.separator != TextRecords.blanks || layout.evidence.namesFit)
     }
 
     /// An ntuple of Geant4 begins with lines such as `#separator 44` and `#column double energy`. Nil for other files.

@@ -60,7 +60,7 @@ struct TextSample {
         {
             if reader.place.line < firstLine { continue }
             if reader.isEmpty {
-                gap = gap ?? reader.place
+                if !reader.cells.isEmpty { gap = gap ?? reader.place }
                 continue
             }
             var cells = reader.cells.indices.map { reader[$0] }
