@@ -38,7 +38,7 @@ def read_parquet(data: Data, files: list[str]) -> Data:
                 raise Error(f"only one of {files[0]} and {file} has {listed(odd)}; add or drop them", BAD_DATA)
         if is_path(data) and os.path.exists(data):
             return pandas.read_parquet(data)
-        above = {name.split("=")[0] for name in Path(os.path.commonprefix(files)).parent.parts if "=" in name}
+        above = {name.split("=")[0] for name in os.path.commonprefix(files).split("/")[:-1] if "=" in name}
         return pandas.read_parquet(files).drop(columns=list(above - columns[0]))
     except ImportError as failure:
         raise Error("a Parquet file is read through pandas and pyarrow; install them") from failure
