@@ -95,6 +95,7 @@ let package = Package(
         cLibrary("SQLite"),
         cLibrary("Linux"),
         cLibrary("Malloc"),
+        cLibrary("Time"),
         cLibrary("PJRT"),
         cLibrary("XGBoost"),
         // Foundations. A module imports only those before it.
@@ -102,7 +103,7 @@ let package = Package(
         module("Kernels", ["DMDDevices", "CDMDOpenBLAS", "CDMDOneDNN", "CDMDOpenMP", "CDMDVector"], hotSettings),
         module("Coordination", [], safeSettings + [optimisedForSize]),
         module(
-            "Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF"],
+            "Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF", "CDMDTime"],
             plainSettings + [optimisedInDebug]),
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
         module(

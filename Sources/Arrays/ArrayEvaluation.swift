@@ -134,7 +134,7 @@ extension ArrayKind {
     }
 
     private static var noteOnKeptData: String {
-        "The data's files are gone, so the real examples are those that the transform gives back from the prepared ones."
+        "The data's files are gone, or were read otherwise when the run began. So the real examples are those that the transform gives back from the prepared ones."
     }
 
     private func valueFields(of arrays: any ExampleSource) throws -> [Field] {

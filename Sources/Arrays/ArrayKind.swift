@@ -129,6 +129,7 @@ extension ArrayKind {
             let layout = try Self(configuration).tableLayout(for: arrays)
             configuration.network.classShares = layout?.classShares
             try setNetwork(of: &configuration, for: arrays, sizes: layout.map { [$0.width] } ?? arrays.sizes)
+            if let layout { configuration.network.numberCount = layout.numberCount(of: arrays.conditionFields) }
         } catch {
             throw .unusableFile(key: "data.source", reason: "\(error)", status: error.exitStatus)
         }
@@ -179,7 +180,23 @@ extension ArrayKind {
         let data = configuration.data
         guard case .file(let path) = data.source else { preconditionFailure("ArrayKind: \(data.source) is no file") }
         try data.table.checkApply(to: path)
-        return try openArrays(at: path)
+        let found = Result { () throws(DatasetError) in
+            var arrays = try openArrays(at: path)
+            try protect(&arrays)
+            return arrays
+        }
+        // Up to f0eca60, dates could be classes, or left out. Such a run goes on with the rows that it has prepared.
+        guard configuration.run.defaults <= 6, hasLearnt, let source = savedSource, source.form != nil,
+            let fields = try? savedTransform().fields
+        else { return try found.get() }
+        if case .success(let arrays) = found,
+            arrays.count != source.count
+                || [arrays.valueFields, arrays.conditionFields] == [fields.values, fields.conditions]
+        {
+            return arrays
+        }
+        throw .unreadable(
+            path: path, reason: "it is gone, or this version reads its columns otherwise than the run did")
     }
 
     /// Reads files as it reads the data's.

@@ -34,7 +34,7 @@ extension ArrayKind {
     var transformFile: String { layout.latents + "/transform.json" }
     private var sourceFile: String { layout.latents + "/source.json" }
     package var sigmaData: Float { Float(configuration.network.sigmaData) }
-    fileprivate var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
+    var hasLearnt: Bool { layout.hasSaved(.teacher) || layout.hasSaved(.distil) }
 
     package func preparation(of source: any ExampleSource) throws -> Preparation {
         if let kept = source as? KeptArrays {
@@ -178,6 +178,7 @@ extension ArrayKind {
     func newTransform(for arrays: ArrayData) throws -> (ArrayTransform, notes: [String]) {
         let (kind, detector) = (configuration.data.transform, try detector(of: arrays))
         let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
+        try checkClasses(ofConditions: fields.conditions)
         let isEarlier =
             keepsEarlierWays && arrays.form == nil && !arrays.hasReversedAxes
             && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
@@ -219,30 +220,6 @@ extension ArrayKind {
             transform.masked(by: arrays.entryMask, sample: sample),
             notes + (try self.notes(on: sample, of: arrays, transform))
         )
-    }
-
-    /// Which numbers the networks draw for a row; nil unless they learn a table. A given teacher keeps its own.
-    func tableLayout(for arrays: ArrayData) throws(DatasetError) -> TableLayout? {
-        guard configuration.network.backbone == .mlp else { return nil }
-        if let given = givenTransform { return given.table?.layout }
-        guard configuration.data.transform == .table else { return nil }
-        guard arrays.sizes.count <= 1 else {
-            throw .unusable(
-                source: "data.transform", problem: "an example has several axes, so it is no row of a table; use auto")
-        }
-        return try newLayout(for: arrays)
-    }
-
-    /// Every start looks for it again, so it reads at most two million numbers, in runs of neighbouring rows. Held-out rows count too:
-    /// a class or an exception may be only among them.
-    private func newLayout(for arrays: ArrayData) throws(DatasetError) -> TableLayout {
-        let width = arrays.valueFields.width + arrays.conditionFields.width
-        let runs = Array(stride(from: 0, to: arrays.count, by: 100)).spread(atMost: max(5, min(1000, 20_000 / width)))
-        let rows: [ArrayData.Row]
-        do { rows = try arrays.rows(runs.flatMap { $0..<min(arrays.count, $0 + 100) }) } catch {
-            throw error as? DatasetError ?? .readFailed(path: "data.source", reason: "\(error)")
-        }
-        return TableLayout(.init(values: arrays.valueFields, conditions: arrays.conditionFields), rows: rows)
     }
 
     /// That in the file of a given teacher.
@@ -446,17 +423,6 @@ extension ArrayKind {
                     )
                 ],
                 conditions: zip(names, transform.conditionWidths).map { Field(name: $0, sizes: [$1], kind: .float32) })
-    }
-}
-
-extension RunConfiguration {
-    /// Gives the network the rows that the run has begun to learn. Another version may find another layout in the same table.
-    package mutating func keepLearntTableLayout() {
-        let kind = PlainArrayKind(self)
-        guard network.classShares != nil, kind.hasLearnt, let layout = try? kind.savedTransform().table?.layout else {
-            return
-        }
-        (network.classShares, network.imageChannels) = (layout.classShares, layout.width)
     }
 }
 

@@ -23,6 +23,12 @@ package struct Field: Sendable, Equatable, Codable {
     /// So many classes are still shown and judged one by one, and need not be repeated often.
     package static let mostFewClasses = 100
 
+    /// The class that stands for all those of too few rows.
+    package static let rareClasses = "(rare)"
+
+    /// If the times of a column have different offsets from UTC, these are the classes of a column with this name.
+    package static func zoneName(of name: String) -> String { name + " (UTC offset)" }
+
     /// How many numbers an example has in it.
     package var width: Int { sizes.reduce(1, *) }
 
@@ -41,6 +47,12 @@ extension [Field] {
 
     /// The places of each field's numbers in a row.
     package var ranges: [Range<Int>] { map(\.width).consecutiveRanges }
+
+    /// The place of the field that has the offsets from UTC for the times at `place`; nil if they need none.
+    package func zoneColumn(of place: Int) -> Int? {
+        guard self[place].time?.hasOwnZones == true else { return nil }
+        return firstIndex { [name = Field.zoneName(of: self[place].name)] in $0.name == name && $0.words != nil }
+    }
 
     /// The field of each number of a row, and the number's name.
     package var columns: [(field: Field, name: String)] {

@@ -1,3 +1,4 @@
+import CDMDTime
 import Foundation
 
 /// How a column writes dates, times or durations. Their numbers are seconds, which for a date count from 1970-01-01.
@@ -8,12 +9,44 @@ package struct TimeForm: Sendable, Equatable, Codable {
     package private(set) var decimals = 0
     /// What follows the time, such as `Z` or `+01:00`. The numbers are those of the clock in this zone.
     private var zone = ""
+    /// True if each time is on the clock of its own zone, which is in the column ``Field/zoneName(of:)``.
+    package private(set) var hasOwnZones: Bool?
     /// NumPy's name for the step of its numbers, if the data have one: `D`, `ms`.
     private var numpyUnit: String?
 
     package static let secondsPerDay = 86_400.0
 
     package var isDate: Bool { pattern.contains("%Y") || pattern.contains("%y") }
+
+    /// The order of year, month and day in a date, such as `dmy`.
+    package var order: String {
+        String(pattern.lowercased().replacing("%b", with: "m").filter("ymd".contains).prefix(3))
+    }
+
+    /// True for a date such as 20210314.
+    package var isOnlyDigits: Bool {
+        pattern.utf8.allSatisfy { "%Yymd".utf8.contains($0) || $0 == 0x2D } && !pattern.contains("-%")
+    }
+
+    /// How far its clock is ahead of UTC.
+    package var offsetSeconds: Double { Self.offsetSeconds(of: zone) }
+
+    /// The same form for times that keep the clocks of their own zones.
+    package var inOwnZones: Self {
+        var form = self
+        (form.zone, form.hasOwnZones) = ("", true)
+        return form
+    }
+
+    /// What to do if the times of two files would get other meanings in one column; nil if they would not.
+    package func cure(forJoining other: Self) -> String? {
+        if Set([order, other.order]) == ["dmy", "mdy"] { return "set data.dateOrder to dmy or mdy" }
+        return offsetSeconds == other.offsetSeconds && hasOwnZones == other.hasOwnZones
+            ? nil : "write all with one offset from UTC, or join the files"
+    }
+
+    /// The zone with which a text in this form ends; empty if it has none.
+    package static func zone(of text: String) -> String { Parts(text, hasSeconds: false).zone }
 
     /// The forms that a text can have. Of two that fit, the first is the more usual.
     package static let all: [Self] = {
@@ -26,7 +59,10 @@ package struct TimeForm: Sendable, Equatable, Codable {
         let clocks = ["%H:%M", "%-H:%M", "%I:%M %p", "%-I:%M %p"].flatMap { [$0, $0.replacing("%M", with: "%M:%S")] }
         let moments = days.flatMap { day in clocks.map { "\(day) \($0)" } } + ["%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"]
         let spans = clocks.map { $0.replacing("H", with: "K") } + ["%J%H:%M:%S"]
-        return (days + ["%Y-%m", "%Y%m%d"] + moments + spans).map { Self(pattern: $0) }
+        let digits =
+            ["%Y%m%d", "%y%m%d", "%-y%m%d"]
+            + ["d%m", "m%d"].flatMap { ["%\($0)%Y", "%-\($0)%Y", "%\($0)%y", "%-\($0)%y"] }
+        return (days + ["%Y-%m"] + digits + moments + spans).map { Self(pattern: $0) }
     }()
 
     /// The form that has a text as well as those that this has; nil if there is none.
@@ -43,9 +79,10 @@ package struct TimeForm: Sendable, Equatable, Codable {
     /// Nil if the text has another form.
     package func seconds(_ text: String) -> Double? {
         let parts = Parts(text, hasSeconds: pattern.contains("%S"))
-        guard let whole = wholeSeconds(parts.clock), parts.zone.isEmpty || !zone.isEmpty else { return nil }
-        let shift = parts.zone.isEmpty ? 0 : Self.offsetSeconds(of: zone) - Self.offsetSeconds(of: parts.zone)
-        return Double(whole + shift) + (Double("0.\(parts.fraction)") ?? 0)
+        guard let whole = wholeSeconds(parts.clock), parts.zone.isEmpty || !zone.isEmpty || hasOwnZones == true
+        else { return nil }
+        let shift = parts.zone.isEmpty || zone.isEmpty ? 0 : offsetSeconds - Self.offsetSeconds(of: parts.zone)
+        return Double(whole) + shift + (Double("0.\(parts.fraction)") ?? 0)
     }
 
     /// A number that can be no time stays a number.
@@ -63,7 +100,9 @@ package struct TimeForm: Sendable, Equatable, Codable {
 
     /// The whole seconds, and the rest in units of the last decimal.
     private static func split(_ seconds: Double, decimals: Int) -> (whole: Int, fraction: Int) {
-        // float64 has only microseconds of a date.
+        // float64 rounds the open end 9999-12-31 23:59:59.999999 up to the year 10000.
+        if seconds == 253_402_300_800 { return (253_402_300_799, Int(pow(10, Double(decimals))) - 1) }
+        // It has only microseconds of a date.
         let known = abs(seconds) < 1e6 ? decimals : min(6, decimals)
         let (whole, steps) = (seconds.rounded(.down), pow(10, Double(known)))
         let (carry, fraction) = Int(((seconds - whole) * steps).rounded()).quotientAndRemainder(dividingBy: Int(steps))
@@ -78,51 +117,34 @@ package struct TimeForm: Sendable, Equatable, Codable {
                 .replacing("%J", with: "\(days) days " + (days < 0 ? "+" : ""))
         }
         gmtime_r(&moment, &parts)
+        if parts.tm_year + 1900 < 1000 { own = own.replacing("%Y", with: "%04Y") }
         return String(unsafeUninitializedCapacity: 80) { bytes in
             bytes.withMemoryRebound(to: CChar.self) { $0.baseAddress.map { strftime($0, 80, own, &parts) } ?? 0 }
         }
     }
 
-    /// It reads the runs of digits and of letters loosely. A text counts only if its number gives it back, so 30 February does not.
+    /// `strptime` reads loosely. So a text counts only if its number gives it back, which 30 February does not.
     private func wholeSeconds(_ text: Substring) -> Int? {
-        var (rest, parts, lead) = (text.utf8, tm(), 0)
+        var (rest, format, parts, lead) = (String(text), pattern, tm(), 0)
         (parts.tm_year, parts.tm_mday) = (70, 1)
-        func run(most: Int, _ isOwn: (UInt8) -> Bool) -> String {
-            rest = rest.drop { !isOwn($0) }
-            let own = rest.prefix(most).prefix(while: isOwn)
-            rest = rest[own.endIndex...]
-            return String(decoding: own, as: UTF8.self)
+        if let end = pattern.utf8.firstIndex(where: { $0 == UInt8(ascii: "K") || $0 == UInt8(ascii: "J") }) {
+            let (count, areDays) = (text.prefix { $0 == "-" || $0.isNumber }, pattern[end] == "J")
+            lead = Int(Int32(count) ?? 0) * (areDays ? 86_400 : 3600)
+            rest = String(text[count.endIndex...].drop { areDays && !$0.isNumber })
+            format = String(pattern[end...].dropFirst())
+        } else if text.utf8.count % 2 == 1, text.utf8.allSatisfy({ $0 &- UInt8(ascii: "0") < 10 }) {
+            rest = "0" + rest
         }
-        func number(digits: Int = 2) -> Int32 { Int32(run(most: digits) { $0 &- UInt8(ascii: "0") < 10 }) ?? 0 }
-        func name() -> String { run(most: 3) { ($0 | 0x20) &- UInt8(ascii: "a") < 26 } }
-        for directive in pattern.utf8.split(separator: UInt8(ascii: "%")) {
-            switch Unicode.Scalar(directive.first { $0 != UInt8(ascii: "-") } ?? 0) {
-            case "Y": parts.tm_year = number(digits: 4) - 1900
-            case "y": parts.tm_year = (number() + 31) % 100 + 69
-            case "m": parts.tm_mon = number() - 1
-            case "b", "B": parts.tm_mon = Int32(Self.months.firstIndex(of: name()) ?? 0)
-            case "d": parts.tm_mday = number()
-            case "H": parts.tm_hour = number()
-            case "I": parts.tm_hour = number() % 12
-            case "p": parts.tm_hour += name() == "PM" ? 12 : 0
-            case "K": lead = 3600 * Int(number(digits: 9))
-            case "J": lead = (text.first == "-" ? -86_400 : 86_400) * Int(number(digits: 9))
-            case "M": parts.tm_min = number()
-            case "S": parts.tm_sec = number()
-            default: return nil
-            }
-        }
-        // A year of two digits has its own directive.
-        guard parts.tm_year + 1900 >= 1000 else { return nil }
+        guard strptime(rest, format, &parts) != nil else { return nil }
         let seconds = lead + timegm(&parts)
         return Self.text(seconds, pattern) == text ? seconds : nil
     }
 
-    private static let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ").map(String.init)
-
-    private static func offsetSeconds(of zone: String) -> Int {
+    /// For a zone such as `+01:00`.
+    package static func offsetSeconds(of zone: String) -> Double {
         let digits = zone.filter(\.isNumber)
-        return (zone.contains("-") ? -60 : 60) * (60 * (Int(digits.prefix(2)) ?? 0) + (Int(digits.dropFirst(2)) ?? 0))
+        let minutes = 60 * (Int(digits.prefix(2)) ?? 0) + (Int(digits.dropFirst(2)) ?? 0)
+        return Double(zone.contains("-") ? -60 * minutes : 60 * minutes)
     }
 
     /// A text without the decimals of its seconds and without its zone, which `strftime` cannot write as they were.
@@ -177,6 +199,7 @@ extension TimeForm {
     package func ticks(_ seconds: Double) -> Int {
         guard abs(seconds) < 1e18 else { return .min }
         let (whole, fraction) = Self.split(seconds / Double(unit.seconds), decimals: unit.decimals)
-        return whole &* Int(pow(10, Double(unit.decimals))) &+ fraction
+        // float64 rounds the last time of a type, which serves as an open end, to one beyond it.
+        return max(.min + 1, Int(clamping: Int128(whole) * Int128(pow(10, Double(unit.decimals))) + Int128(fraction)))
     }
 }

@@ -119,7 +119,7 @@ struct TableCodingTests {
         // Chance leaves a few rare pairs empty too, which follow these.
         #expect(
             notes[0].contains(
-                "data, zone determines borough; end is never before start; booked is never after start; width never exceeds length; fare never exceeds length; "
+                "data, zone determines borough; end is never before start; start is never before booked; width never exceeds length; fare never exceeds length; "
                     + "some values never go together: vehicle with seats, payment with tip"))
         #expect(notes[1].contains("gaps in end, age"))
     }
@@ -175,13 +175,57 @@ struct TableCodingTests {
         #expect(shares == [[Float(250) / 6190, Float(5940) / 6190]])
     }
 
-    @Test("A pair is excluded despite one row in 10,000, but not despite more", arguments: [(2, 0.0), (3, 1.0)])
-    func mistakes(count: Int, expected: Double) throws {
+    @Test("A pair is excluded only if no row has it", arguments: [(0, 0.0), (1, 1.0)])
+    func rarePairs(count: Int, expected: Double) throws {
         let pairs: [[Double]] = [[0, 0], [0, 0], [1, 0], [1, 1], [2, 0], [2, 1]]
         let rows: [[Double]] = (0..<20_000).map { pairs[$0 % 6] } + repeatElement([0, 1], count: count)
         let transform = try transform(of: rows)
         let numbers = transform.encoded([0, 1], conditions: [], number: 0, sigmaData: 0.5)
         #expect(transform.decoded(numbers, conditions: [], sigmaData: 0.5) == [0, expected])
+    }
+
+    @Test("Gaps, codes and exceptions outside the sample count, and shares are those of the training rows")
+    func allRows() throws {
+        let rows: [ArrayTransform.Row] = (0..<5000).map { row in
+            let (level, isOdd) = (Double(row * 37 % 1009), (4000..<4100).contains(row))
+            return (
+                [isOdd ? .nan : level + 0.5, isOdd ? 7 : Double(row % 3), level, level + (row == 4500 ? -9 : 9)], []
+            )
+        }
+        let fields = ArrayTransform.Fields(values: (0..<4).map { Field(name: "column \($0)") }, conditions: [])
+        let layout = TableLayout.of(
+            fields, sample: Array(rows[..<1000]), sampled: Set(0..<1000), heldOut: Set(0..<1000), fewestRows: 5
+        ) { visit in rows.enumerated().forEach(visit) }
+        #expect(layout.classShares[0] == [0.025, 0.975] && layout.classShares[1].count == 4)
+        let transform = try ArrayTransform(.table, sizes: [4], fields: fields, sample: rows, layout: layout)
+        let back = [4000, 4500].map {
+            let numbers = transform.encoded(rows[$0].values, conditions: [], sigmaData: 0.5)
+            return transform.decoded(numbers, conditions: [], sigmaData: 0.5)
+        }
+        #expect(back[0][0].isNaN && back[0][1] == 7 && back[1][3] < back[1][2])
+    }
+
+    @Test("No curve has the value of a single row, and an outlier leaves no trace")
+    func singleRows() throws {
+        var random = SplitMix(seed: 1)
+        let values = (0..<3000).map { _ in Double(random.integer(in: 100_000_000...999_999_999)) } + [7e12]
+        let fields = ArrayTransform.Fields(values: [Field(name: "x")], conditions: [])
+        func drawn(fewestRows: Int) throws -> [Double] {
+            let rows: [ArrayTransform.Row] = values.map { ([$0], []) }
+            let transform = try ArrayTransform(
+                .table, sizes: [1], fields: fields, sample: rows,
+                layout: TableLayout(fields, rows: rows, fewestRows: fewestRows))
+            // The ends of the curve's segments are among the numbers of its export.
+            let folder = try TemporaryFolder()
+            try Student(untrainedFor: transform).writeONNX(to: folder.path + "/x.onnx")
+            let file = try Data(contentsOf: URL(filePath: folder.path + "/x.onnx"))
+            let stored = file.withUnsafeBytes { bytes in
+                Set((0..<bytes.count - 8).map { bytes.loadUnaligned(fromByteOffset: $0, as: UInt64.self) })
+            }
+            return values.filter { stored.contains($0.bitPattern) }
+                + [transform.decoded([9], conditions: [], sigmaData: 1)[0]].filter { $0 > 1e9 }
+        }
+        #expect(try drawn(fewestRows: 1).count > 100 && drawn(fewestRows: 5) == [])
     }
 
     @Test("Normal numbers come back with a column's distribution, to a third of its chance error")

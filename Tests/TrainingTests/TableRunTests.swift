@@ -19,7 +19,7 @@ import Testing
 @testable import DMDTraining
 
 /// A tiny run on files of its own.
-private struct FileRun {
+struct FileRun {
     private let data = TemporaryRun(), run = TemporaryRun()
     private(set) var configuration = RunConfiguration(name: "")
 
@@ -118,6 +118,18 @@ struct TableRunTests {
         #expect { try run.configure("infinite.csv") { $0.data.transform = .table } } throws: {
             "\($0)".contains("infinite values")
         }
+    }
+
+    @Test("A condition of thousands of classes needs few numbers, and only a table may have it")
+    func manyClasses() throws {
+        var run = try FileRun()
+        try run.write("towns.csv", lines: ["town,x"] + (0..<7500).map { "town \($0 % 1500),\($0 % 97).5" })
+        try run.configure("towns.csv") { $0.data.conditions = ["town"] }
+        #expect(try run.findings.contains("they have 1,500 classes"))
+        try run.configure("towns.csv") { ($0.data.conditions, $0.data.transform) = (["town"], .table) }
+        #expect(run.configuration.network.numberCount == 1 + 2 * 39)
+        try run.train()
+        #expect(try run.samples("made.csv", conditions: ["town 1234"]).conditionFields[0].words == ["town 1234"])
     }
 
     @Test("A run that continues keeps the layout that it has learnt")

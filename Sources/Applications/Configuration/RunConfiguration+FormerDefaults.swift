@@ -18,5 +18,6 @@ extension RunConfiguration {
         FormerDefault("coordinator.setbacks", upTo: 4, "0"),
         FormerDefault("precision.flushesSubnormals", upTo: 4, "false"),
         FormerDefault("imitate.clipsSamples", upTo: 5, "false"),
+        FormerDefault("data.fewestRows", upTo: 6, "1"),
     ]
 }

@@ -63,11 +63,23 @@ extension RunConfiguration: ConfigurationFile {
             "data.decimalMark", \.data.table.decimalMark, .any,
             "decimal mark in a text table; the other sign may separate thousands; auto = guessed", before: .auto),
         ConfigurationKey(
+            "data.dateOrder", \.data.table.dateOrder, .any,
+            "the order of year, month and day in the dates of a text table that leave a doubt, such as 03/04/2021 or 960617",
+            before: .auto),
+        ConfigurationKey(
             "data.categorical", \.data.table.categorical, .any,
             "columns of a text table that hold categories, even if they look like numbers", before: []),
         ConfigurationKey(
             "data.numeric", \.data.table.numeric, .any,
             "columns of a text table that hold numbers, even if they look like codes, such as 007", before: []),
+        ConfigurationKey(
+            "data.keep", \.data.keep, .any,
+            "columns that are learnt although they name people or single things; samples and exports then have their values",
+            before: []),
+        ConfigurationKey(
+            "data.fewestRows", \.data.fewestRows, .within(1...1000),
+            "a table's student gets no class and no value that fewer rows have; 1 = it gets all, also the extremes",
+            before: 1),
         ConfigurationKey(
             "data.examples", \.data.examples, .any,
             "how arrays are split into examples: along their first or last axis (first, last), or one example "

@@ -7,7 +7,7 @@ package struct ArrayData: Sendable {
     /// What the networks learn. An example has the numbers of all these arrays, side by side.
     package private(set) var values: [any NumberArray]
     /// The conditions of each example, such as the energy of a particle. The networks read them.
-    package let conditions: [any NumberArray]
+    package private(set) var conditions: [any NumberArray]
     /// The same arrays by the names that samples get.
     package private(set) var valueFields: [Field], conditionFields: [Field]
     /// Nil if all entries of all examples count.
@@ -19,6 +19,9 @@ package struct ArrayData: Sendable {
     /// See ``ArrayFile/textSettings(of:hints:)``.
     package private(set) var textSettings: String?
 
+    /// It changes with the files; empty if there are none.
+    package private(set) var fileStates = ""
+
     /// Arrays that are in no file.
     package init(values: any NumberArray, conditions: [any NumberArray]) {
         self.init(values: [(values.name, values)], conditions: conditions.map { ($0.name, $0) })
@@ -27,13 +30,14 @@ package struct ArrayData: Sendable {
     private typealias Named = (name: String, array: any NumberArray)
 
     private init(values: [Named], conditions: [Named]) {
-        func field(_ named: Named) -> Field {
-            Field(
-                name: named.name, sizes: Array(named.array.sizes.dropFirst()), kind: named.array.kind,
-                words: named.array.words, time: named.array.time, mask: named.array.mask)
-        }
         (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
-        (valueFields, conditionFields) = (values.map(field), conditions.map(field))
+        (valueFields, conditionFields) = (values.map(Self.field), conditions.map(Self.field))
+    }
+
+    private static func field(_ name: String, _ array: any NumberArray) -> Field {
+        Field(
+            name: name, sizes: Array(array.sizes.dropFirst()), kind: array.kind, words: array.words, time: array.time,
+            mask: array.mask)
     }
 
     /// Opening thousands of files takes seconds, and a program needs them several times. So the last ones are kept.
@@ -144,6 +148,7 @@ package struct ArrayData: Sendable {
                 first: self.values[0].name, firstCount: count, second: other.name, secondCount: other.count)
         }
         if let note = choice.contents.convention?.note(files, conditions) { notes.append(note) }
+        fileStates = "\(files) \(choice.conditions) \((files + choice.conditions).map(FileState.init))"
         textSettings = try ArrayFile.textSettings(of: files[0], hints: hints)
         (self.form, hasReversedAxes) = (form, choice.contents.convention?.hasReversedAxes == true)
         origin = Origin(
@@ -171,14 +176,14 @@ package struct ArrayData: Sendable {
     private struct Origin: Sendable {
         let fileCount: Int, firstFile: String
         /// The names of values and conditions there; empty if the examples are turned.
-        let arrays: [String]
+        var arrays: [String]
         /// The sizes of the values in each file; empty if they differ.
         let sizes: [Int]
         /// True if `otherLayout` follows from MATLAB's order of the dimensions.
         let isReversed: Bool
         /// The other layout that these files can have, if nobody has chosen one.
         let otherLayout: ExampleLayout?
-        let notes: [String]
+        var notes: [String]
     }
 
     private var origin: Origin?
@@ -248,8 +253,47 @@ package struct ArrayData: Sendable {
     /// Throws: if there are no such conditions, or if their axes do not fit.
     package mutating func useMask(_ flags: String, known: String) throws(DatasetError) {
         entryMask = try EntryMask(flags, known: known, among: conditionFields, exampleSizes: sizes)
+        unmaskValues()
+    }
+
+    /// Reads the values as the files have them, also in the places that all examples lack.
+    package mutating func unmaskValues() {
         values = values.map { ($0 as? MaskedArray)?.array ?? $0 }
-        valueFields = valueFields.map { Field(name: $0.name, sizes: $0.sizes, kind: $0.kind, words: $0.words) }
+        valueFields = valueFields.map {
+            Field(name: $0.name, sizes: $0.sizes, kind: $0.kind, words: $0.words, time: $0.time)
+        }
+    }
+}
+
+// MARK: - Leaving out
+
+extension ArrayData {
+    /// Joins the classes of fewer than `fewestRows` rows in each column, but for some. Returns their shares of the rows. Columns go by
+    /// their places among the values and then the conditions.
+    package mutating func joinRareClasses(fewestRows: Int, except: Set<Int>) throws(DatasetError) -> [Int: Double] {
+        var (all, fields, shares) = (values + conditions, valueFields + conditionFields, [Int: Double]())
+        let skipped = except.union(fields.indices.compactMap(fields.zoneColumn))
+        for place in all.indices where !skipped.contains(place) {
+            guard let joined = try JoinedClasses(all[place], fewestRows: fewestRows) else { continue }
+            (all[place], fields[place], shares[place]) = (joined, Self.field(fields[place].name, joined), joined.share)
+            guard joined.share <= 0.5 else { continue }
+            origin?.notes.append(
+                "\(fields[place].name.onOneLine): classes of fewer than \(fewestRows) rows (\(joined.joinedCount)) are learnt as "
+                    + "one, \(Field.rareClasses); data.fewestRows decides")
+        }
+        (conditions, conditionFields) = (all.suffix(conditions.count), fields.suffix(conditions.count))
+        (values, valueFields) = (all.dropLast(conditions.count), fields.dropLast(conditions.count))
+        return shares
+    }
+
+    /// Removes the values at some places, with a note of each reason.
+    package mutating func leaveOut(_ reasons: [Int: String]) {
+        func kept<Element>(_ all: [Element]) -> [Element] { all.indices.filter { reasons[$0] == nil }.map { all[$0] } }
+        let notes = reasons.sorted(by: <).map { "left out the column `\(valueFields[$0].name.onOneLine)`: \($1)" }
+        (values, valueFields) = (kept(values), kept(valueFields))
+        guard let own = origin else { return }
+        origin?.arrays = kept(own.arrays)
+        origin?.notes += notes
     }
 }
 

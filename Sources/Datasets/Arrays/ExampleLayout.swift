@@ -62,6 +62,9 @@ struct ArraySeries {
                     source: next.name,
                     problem: "it holds other things than \(first.name); write times in both or in neither")
             }
+            if let own = first.time, let other = next.time, let cure = own.cure(forJoining: other) {
+                throw .unusable(source: next.name, problem: "its times are not written as in \(first.name); \(cure)")
+            }
             words?.formUnion(next.words ?? [])
             if words?.count ?? 0 > WordCoder.mostWords {
                 throw .badArray(name: next.name, problem: ArrayProblem.manyWords.text)

@@ -17,23 +17,30 @@ struct ColumnChoice {
     init(in path: String, values asked: [String], conditions: [String], hints: TableHints) throws(DatasetError) {
         let contents = try ArrayFile.contents(of: path, hints: hints)
         (self.contents, self.hints) = (contents, hints)
+        let (arrays, groups) = (Set(contents.arrays), contents.arrays.filter { $0.contains("/") })
         /// A column needs the name of its table only if another has the same.
         func full(_ name: String) -> String {
-            let found = contents.arrays.filter { $0.hasSuffix("/" + name) }
+            if arrays.contains(name) { return name }
+            let found = groups.filter { $0.hasSuffix("/" + name) }
             let inValues = found.filter { array in asked.contains { array == $0 + "/" + name } }
-            return contents.arrays.contains(name) ? name : found.count == 1 ? found[0] : inValues.first ?? name
+            return found.count == 1 ? found[0] : inValues.first ?? name
         }
         self.conditions = conditions.map { ArrayFile.isNPY($0) ? $0 : full($0) }
+        let (given, named) = (Set(self.conditions), Set(asked + conditions))
         for name in asked.isEmpty ? [""] : asked {
-            let members = contents.arrays.filter { name.isEmpty || $0.hasPrefix(name.drop { $0 == "/" } + "/") }
-            if contents.arrays.contains(name) || members.isEmpty {
-                values.append(full(name))
+            let members =
+                arrays.contains(name)
+                ? [] : name.isEmpty ? contents.arrays : groups.filter { $0.hasPrefix(name.drop { $0 == "/" } + "/") }
+            if members.isEmpty {
+                // Times bring their offsets along.
+                values +=
+                    [full(name)] + [Field.zoneName(of: name)].filter { arrays.contains($0) && !named.contains($0) }
             } else {
-                values += try columns(among: members.filter { !self.conditions.contains($0) }, of: name, in: path)
+                values += try columns(among: members.filter { !given.contains($0) }, of: name, in: path)
             }
         }
-        let all = values + self.conditions
-        if asked.count > 1, let twice = all.first(where: { name in all.count { $0 == name } > 1 }) {
+        var seen: Set<String> = []
+        if asked.count > 1, let twice = (values + self.conditions).first(where: { !seen.insert($0).inserted }) {
             throw .unusable(
                 source: path, problem: "data.values and data.conditions name `\(twice.onOneLine)` twice; name it once")
         }

@@ -14,16 +14,15 @@ struct ColumnSurvey {
     private var firstWord: Cell?, firstWithOtherMark: Cell?
     private(set) var firstInDoubt: Cell?
 
-    /// The first whole number with a leading zero, and how many numbers are only digits, and how many are days such as 20210314.
-    private var firstPadded: String?, digitsCount = 0, dayCount = 0
+    /// The first whole number with a leading zero, and how many numbers are only digits.
+    private var firstPadded: String?, digitsCount = 0
     /// How often each text occurs in the first cells; nil if they are too many to be classes.
     private var tally: [[UInt8]: Int]? = [:]
     private var talliedCount = 0
     /// The lengths of its vectors; empty if its cells are none.
     private(set) var vectorLengths: Set<Int> = []
 
-    /// The forms of dates, times or durations that all its cells have.
-    private var timeForms = TimeForm.all
+    private(set) var times = TimeCells()
 
     private static let mostTallied = 1000
     /// Something that is rarer may be a slip or chance.
@@ -34,9 +33,7 @@ struct ColumnSurvey {
 
     /// Why its numbers are codes, between which there are no others; nil if they are quantities.
     private var signOfCodes: String? {
-        guard digitsCount == numberCount, !holdsWords else { return nil }
-        if let firstPadded { return "codes with leading zeros, such as \(firstPadded)" }
-        return dayCount == numberCount && dayCount >= Self.fewestRepeats ? "dates in the form 20210314" : nil
+        digitsCount == numberCount && !holdsWords ? firstPadded.map { "codes with leading zeros, such as \($0)" } : nil
     }
 
     /// Why it holds classes, provided that they are few, although most of its cells are no words; nil if nothing says so.
@@ -75,10 +72,6 @@ struct ColumnSurvey {
         guard digitsCount == numberCount, cell.allSatisfy({ $0 &- zero < 10 }) else { return }
         digitsCount += 1
         if firstPadded == nil, cell.count > 1, cell.first == zero { firstPadded = cell.prefix(40).word }
-        guard cell.count == 8 else { return }
-        let number = cell.reduce(0) { 10 * $0 + Int($1 - zero) }
-        let (year, month, day) = (number / 10_000, number / 100 % 100, number % 100)
-        if (1800...2200).contains(year), (1...12).contains(month), (1...31).contains(day) { dayCount += 1 }
     }
 
     mutating func add(vector: [ArraySlice<UInt8>], line: Int, _ number: inout NumberCell) {
@@ -90,9 +83,7 @@ struct ColumnSurvey {
         if cell.isEmpty { return }
         isUsed = true
         noteSpelling(cell)
-        if !timeForms.isEmpty, !NumberCell.isMissing(cell), cell.word != "NaT" {
-            timeForms = timeForms.compactMap { [text = cell.word] in $0.including(text) }
-        }
+        times.add(cell, line: line)
         if let mark, isNumber(cell, mark, &number) { return numberCount += 1 }
         var found: Cell { (String(cell.word.prefix(40)).onOneLine, line) }
         let (withPoint, withComma) = (isNumber(cell, .point, &number), isNumber(cell, .comma, &number))
@@ -141,14 +132,14 @@ struct ColumnSurvey {
 extension ColumnSurvey {
     /// What a column is taken for. The texts say what it has that speaks against numbers.
     enum Nature: Equatable {
-        case numbers, words, statedClasses
+        case numbers, words, statedClasses, times
         case codes(String)
         case classesIfFew(String)
 
         var sign: String? {
             switch self {
             case .codes(let sign), .classesIfFew(let sign): sign
-            case .numbers, .words, .statedClasses: nil
+            case .numbers, .words, .statedClasses, .times: nil
             }
         }
     }
@@ -156,26 +147,28 @@ extension ColumnSurvey {
     func nature(name: String, _ hints: TableHints) -> Nature {
         if hints.categorical.contains(name) { return .statedClasses }
         if hints.numeric.contains(name) || !vectorLengths.isEmpty { return .numbers }
+        if hints.keepsEarlierGuesses { return holdsWords ? .words : .numbers }
+        if holdsTimes(hints) { return .times }
         if holdsWords { return .words }
-        if hints.keepsEarlierGuesses { return .numbers }
         return signOfCodes.map(Nature.codes) ?? signOfClasses.map(Nature.classesIfFew) ?? .numbers
     }
 
-    /// The forms that its times can have, the most usual first; none if it holds other things.
-    func timeForms(_ nature: Nature) -> [TimeForm] {
-        switch nature {
-        case .words: timeForms
-        case .codes: dayCount == numberCount ? timeForms : []
-        case .numbers, .statedClasses, .classesIfFew: []
+    /// A few times beside a frequent word are classes. Only many different numbers that are all days cannot be chance.
+    private func holdsTimes(_ hints: TableHints) -> Bool {
+        guard let first = times.forms.first, times.count > 0 else { return false }
+        guard first.isOnlyDigits else {
+            return 2 * times.otherCount <= times.count && (tally == nil || times.otherCount < Self.fewestRepeats)
         }
+        let isUsual = first.pattern == "%Y%m%d" && ["18", "19", "20", "21"].contains(where: times.example.hasPrefix)
+        return 100 * times.otherCount <= times.count && times.count >= Self.fewestRepeats
+            && (isUsual || hints.dateOrder != .auto || tally?.count ?? .max >= 20)
     }
 
-    /// The column as classes, from a coder that has read it; nil if it must be read as numbers or times.
+    /// The column as classes, from a coder that has read it; nil if it must be read as numbers.
     ///
     /// Throws: if it is neither. A `badArray` lets the run go on without the column.
     func classes(_ coder: WordCoder, _ nature: Nature, in column: String) throws(DatasetError) -> WordArray? {
         if coder.areFew, coder.areClasses { return try WordArray(name: column, coder) }
-        guard timeForms(nature).isEmpty else { return nil }
         switch nature {
         case .statedClasses where !coder.isFull, .codes where coder.areClasses,
             .words where coder.areClasses && !holdsNumbers:
@@ -193,7 +186,7 @@ extension ColumnSurvey {
                     "it has \(sign), and too many different ones to be classes; if they are quantities, name it in data.numeric"
             )
         case .words where !holdsNumbers: throw .badArray(name: column, problem: ArrayProblem.manyWords.text)
-        case .words, .numbers, .classesIfFew: return nil
+        case .words, .numbers, .classesIfFew, .times: return nil
         }
     }
 }

@@ -153,20 +153,24 @@ package struct TableFile {
                 && !text.contains(separator) && !text.unicodeScalars.contains { $0 == "\"" || $0.value < 0x20 }
             return isPlain ? text : "\"" + text.replacing("\"", with: "\"\"") + "\""
         }
-        let fields = columns.map(\.field)
+        // A time is written with its offset from UTC.
+        let all = self.columns.map(\.field)
+        let zones = all.indices.map(all.zoneColumn)
+        let shown = Set(all.indices).subtracting(zones.compactMap(\.self)).sorted()
+        let (columns, fields) = (shown.map { self.columns[$0] }, shown.map { all[$0] })
         if dialect.hasNames {
             try write(Array((fields.columns.map { quoted($0.name) }.joined(separator: separator) + "\n").utf8))
         }
         // Readers skip empty lines, and take several blanks for one.
         let gap = fields.width == 1 || separator == " " ? "NaN" : ""
-        let writers = columns.map { column -> (Double) -> String in
-            if let words = column.field.words?.map(quoted) { return { words[Int($0)] } }
+        let writers = columns.map { column -> (Double, _ zone: String) -> String in
+            if let words = column.field.words?.map(quoted) { return { number, _ in words[Int(number)] } }
             let (kind, time, hasGaps) = (
                 column.field.kind.isFloat ? column.kind : column.field.kind, column.field.time, column.hasGaps
             )
-            return { number in
+            return { number, zone in
                 if hasGaps, number.isNaN { return gap }
-                if let time { return quoted(time.text(number)) }
+                if let time { return quoted(time.text(number) + zone) }
                 return dialect.mark == .point ? kind.text(number) : quoted(kind.text(number).replacing(".", with: ","))
             }
         }
@@ -174,11 +178,14 @@ package struct TableFile {
         // Each column passes over a batch, so that should fit the cache.
         for batch in (0..<count).batches(ofRowsOf: fields.width, numbers: 1 << 15) {
             let numbers = try columns.map { try $0.numbers(batch) }
+            let offsets = try shown.map { place in
+                try zones[place].map { zone in try self.columns[zone].numbers(batch).map(all[zone].text) }
+            }
             var bytes: [UInt8] = []
             for row in 0..<batch.count {
                 for (column, width) in widths.enumerated() {
                     for place in row * width..<(row + 1) * width {
-                        var text = writers[column](numbers[column][place])
+                        var text = writers[column](numbers[column][place], offsets[column]?[row] ?? "")
                         text.withUTF8 { bytes += $0 }
                         bytes.append(separatorByte)
                     }

@@ -36,9 +36,14 @@ package struct TableHints: Sendable, Hashable {
         var stated: DecimalMark? { self == .auto ? nil : self == .point ? .point : .comma }
     }
 
+    package enum DateOrder: String, Sendable, CaseIterable { case auto, ymd, dmy, mdy }
+
     package var separator = Separator.auto
     package var header = Header.auto
     package var decimalMark = Mark.auto
+    package var dateOrder = DateOrder.auto
+    /// The times in these columns are converted to one zone.
+    package var conditions: [String] = []
     /// The names of columns that hold classes, and of those that hold numbers, whatever their cells look like.
     package var categorical: [String] = []
     package var numeric: [String] = []
@@ -52,11 +57,14 @@ package struct TableHints: Sendable, Hashable {
     package init() {}
 
     /// What a configuration calls the hints.
-    package static let keys = ["data.separator", "data.header", "data.decimalMark", "data.categorical", "data.numeric"]
+    package static let keys = [
+        "data.separator", "data.header", "data.decimalMark", "data.dateOrder", "data.categorical", "data.numeric",
+    ]
 
     package var statedKeys: [String] {
         let areStated: [Bool] = [
-            separator != .auto, header != .auto, decimalMark != .auto, !categorical.isEmpty, !numeric.isEmpty,
+            separator != .auto, header != .auto, decimalMark != .auto, dateOrder != .auto, !categorical.isEmpty,
+            !numeric.isEmpty,
         ]
         return zip(Self.keys, areStated).filter(\.1).map(\.0)
     }

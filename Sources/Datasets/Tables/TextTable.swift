@@ -14,7 +14,7 @@ final class TextTable: Sendable {
     let notes: [String]
 
     private let layout: TextLayout
-    private let columns: [Column]
+    private let columns: [Column], indices: [String: Int]
     /// Where each column is in a row of a ``Block``.
     private let places: [Range<Int>]
     private let blockStarts: [TextRecords.Place]
@@ -56,7 +56,7 @@ final class TextTable: Sendable {
 
     /// Throws: if there is no such column, or if it holds neither numbers nor classes.
     func array(_ name: String) throws(DatasetError) -> any NumberArray {
-        guard let index = columns.firstIndex(where: { $0.name == name }) else {
+        guard let index = indices[name] else {
             throw .noArray(path: path, wanted: name, found: names.listed(most: 40))
         }
         let content = try columns[index].content.get()
@@ -130,20 +130,36 @@ final class TextTable: Sendable {
                 source: key, problem: "\(path) has no column `\(unknown.onOneLine)`; it has \(names.listed(most: 40))")
         }
         let natures = zip(cells, names).map { surveys[$0].nature(name: $1, hints) }
+        let times = zip(cells, natures).filter { $1 == .times }.map { surveys[$0.0].times }
+        // A condition has one clock, on which people can give it.
+        let zones = zip(cells, zip(names, natures)).reduce(into: [Int: String]()) { zones, own in
+            let found = surveys[own.0].times.zones
+            if own.1.1 == .times, found.count > 1, !hints.conditions.contains(own.1.0) { zones[own.0] = found[0] }
+        }
         let coders = try Self.words(
-            in: zip(cells, natures).filter { $1 != .numbers }.map(\.0),
-            labelCell: zip(cells, natures).first { $1 != .numbers && $1 != .statedClasses }?.0, content, layout)
+            in: zip(cells, natures).filter { $1 != .numbers && $1 != .times || zones[$0] != nil }.map(\.0),
+            zones: zones,
+            labelCell: zip(cells, natures).first { ![.numbers, .statedClasses, .times].contains($1) }?.0, content,
+            layout)
         // Numbers such as 1,234 have the mark of the other columns.
         let marks = Set(zip(cells, natures).filter { $1 == .numbers }.compactMap { surveys[$0.0].mark })
         let common = marks.count == 1 ? marks.first : hints.decimalMark.stated
+        let told = Set(times.filter { $0.orders.count == 1 && !$0.forms[0].isOnlyDigits }.flatMap(\.orders))
+            .intersection(["dmy", "mdy"])
+        let order = hints.dateOrder != .auto ? hints.dateOrder.rawValue : told.count == 1 ? told.first : nil
+        // Without other dates, samples are right in either reading.
+        let mayGuess = times.count { $0.forms[0].isDate } == 1
         var (columns, notes) = ([Column](), Self.notes(on: layout, rows, names: names, hints).map { "\(path): \($0)" })
         for (cell, (name, nature)) in zip(cells, zip(names, natures)) {
             let (place, survey) = ("\(path), column \(name.onOneLine)", surveys[cell])
             let found = Result { () throws(DatasetError) -> Column.Content in
+                if nature == .times {
+                    let form = try survey.times.form(order: order, mayGuess: mayGuess, in: place)
+                    return .times(zones[cell] == nil ? form : form.inOwnZones)
+                }
                 if let coder = coders[cell], let words = try survey.classes(coder, nature, in: place) {
                     return .words(words)
                 }
-                if let form = survey.timeForms(nature).first { return .times(form) }
                 let mark = try survey.mark(common: common, in: place)
                 return .numbers(mark, areWhole: survey.areWhole(mark))
             }
@@ -158,14 +174,20 @@ final class TextTable: Sendable {
                     "\(place): taken for classes, since it has cells such as `\(example.onOneLine)`; if they are quantities, save them without the unit"
                 )
             }
-            if case .success(.times(let form)) = found, form.isDate,
-                Set(survey.timeForms(nature).map { $0.pattern.first(where: \.isLetter) }).count > 1
-            {
+            columns.append(Column(name: name, cell: cell, length: survey.vectorLengths.first, content: found))
+            guard case .success(.times(let form)) = found else { continue }
+            if survey.times.orders.count > 1, form.order != order {
                 notes.append(
                     "\(place): no date tells the day from the month, so 3 February is taken to be "
-                        + "\(form.text(33 * TimeForm.secondsPerDay)); if not, write dates as 1970-02-03")
+                        + "\(form.text(33 * TimeForm.secondsPerDay)); data.dateOrder decides")
             }
-            columns.append(Column(name: name, cell: cell, length: survey.vectorLengths.first, content: found))
+            if let coder = coders[cell] {
+                let offsets = Column.Content.words(try WordArray(name: Field.zoneName(of: place), coder))
+                columns.append(
+                    Column(name: Field.zoneName(of: name), cell: cell, length: nil, content: .success(offsets)))
+            } else if survey.times.zones.count > 1 {
+                notes.append("\(place): its times have several offsets, and are converted to \(survey.times.zones[0])")
+            }
         }
         if common == nil, layout.separator == UInt8(ascii: ";"), let cell = surveys.compactMap(\.firstInDoubt).first {
             notes.append(
@@ -173,6 +195,7 @@ final class TextTable: Sendable {
                     + "thousands, set data.decimalMark to comma")
         }
         (self.columns, self.notes) = (columns, notes)
+        indices = Dictionary(columns.enumerated().map { ($1.name, $0) }) { first, _ in first }
         places = columns.map(\.width).consecutiveRanges
         dialect = TextDialect(
             separator: layout.separator == TextRecords.noSeparator ? nil : layout.separator, mark: common ?? .point,
@@ -215,9 +238,12 @@ final class TextTable: Sendable {
         return notes
     }
 
-    /// Reads the rows again, for the classes of some columns. Throws: if `labelCell` calls the last row a sum.
+    /// Reads the rows again, for the classes of some columns. Those of the cells in `zones` are their offsets, and the one given there
+    /// for a missing time.
+    ///
+    /// Throws: if `labelCell` calls the last row a sum.
     private static func words(
-        in cells: [Int], labelCell: Int?, _ content: FileContent, _ layout: TextLayout
+        in cells: [Int], zones: [Int: String], labelCell: Int?, _ content: FileContent, _ layout: TextLayout
     ) throws(DatasetError) -> [Int: WordCoder] {
         var (rows, coders) = (TextRows(content, layout), cells.map { _ in WordCoder() })
         var sum: (line: Int, word: String)?
@@ -232,7 +258,8 @@ final class TextTable: Sendable {
                 if cell == labelCell, summaries.contains(word.lowercased()) {
                     (sum, sumCount) = ((rows.records.place.line, word), sumCount + 1)
                 }
-                coders[index].add(word)
+                let zone = zones[cell].map { usual in [TimeForm.zone(of: word)].first { !$0.isEmpty } ?? usual }
+                coders[index].add(zone ?? word)
             }
         }
         if let sum, sumCount == 1 {
@@ -287,7 +314,8 @@ final class TextTable: Sendable {
         }
         FileProgress.note()
         Self.blocks.withLock { kept in
-            if kept.numbers > Self.mostKeptNumbers { kept = ([:], 0) }
+            // A batch of a wide table can span a few blocks.
+            if kept.numbers > max(Self.mostKeptNumbers, 3 * block.numbers.count) { kept = ([:], 0) }
             kept.blocks[key] = block
             kept.numbers += block.numbers.count
         }

@@ -71,6 +71,8 @@ extension TableHints.Separator: ConfigurationWord {
     package static func cure(for node: Node) -> String? { "name the file's, or save it with one of these" }
 }
 
+extension TableHints.DateOrder: ConfigurationWord {}
+
 extension TableHints.Mark: ConfigurationWord {
     package static func cure(for node: Node) -> String? { "1.5 has a point, and 1,5 a comma" }
 }

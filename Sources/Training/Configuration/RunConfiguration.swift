@@ -51,6 +51,7 @@ package struct RunConfiguration: Sendable, Equatable {
     package var tableHints: TableHints {
         var hints = data.table
         hints.keepsEarlierGuesses = run.defaults <= 5
+        hints.conditions = data.conditions
         hints.joinsByPlace = run.defaults <= 6
         hints.dropsEmptyRows = run.defaults <= 6 || data.transform != .table || !data.conditions.isEmpty
         return hints
@@ -124,6 +125,11 @@ package struct DataConfiguration: Sendable, Equatable {
 
     /// What is stated about a table of text. Readers take ``RunConfiguration/tableHints``.
     package var table = TableHints()
+
+    /// The columns that are learnt although they name people or single things.
+    package var keep: [String] = []
+    /// A table's student gets no class and no value that fewer rows have.
+    package var fewestRows = 5
 
     /// Which numbers of the files make an example.
     package var examples = ExampleLayout.auto

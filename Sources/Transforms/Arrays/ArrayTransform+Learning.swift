@@ -30,11 +30,12 @@ extension ArrayTransform {
         (self.sizes, conditionWidths, self.fields, cellPlaces) = (
             sizes, fields.conditions.map(\.width), isEarlier ? nil : fields, places
         )
+        let layout = kind == .table ? layout ?? TableLayout(fields, rows: sample) : nil
         var ranges = ConditionRanges()
-        func survey(needsValues: Bool, visit: ([Double]) -> Void) throws {
+        func survey(needsValues: Bool, visit: (Row) -> Void) throws {
             try (all ?? { _, visit in sample.forEach(visit) })(needsValues) { row in
                 ranges.add(row.conditions)
-                if needsValues { visit(ordered(row.values)) }
+                if needsValues { visit((ordered(row.values), row.conditions)) }
             }
         }
         /// It needs the survey.
@@ -42,6 +43,12 @@ extension ArrayTransform {
             let channels = isEarlier ? [] : ranges.all.joinedInChannels(ofArrays: fields.conditions.map(\.sizes))
             let columns = fields.conditions.columns.enumerated().map { place, column in
                 let own = sample.map { $0.conditions[place] }
+                if let order = layout?.conditionOrders?[place] { return ConditionColumn(places: order) }
+                if let fewestRows = layout?.fewestRows, fewestRows > 1, column.field.words == nil {
+                    return ConditionColumn(
+                        of: column.field, range: ranges.all[place].coarse, channel: channels[place].coarse,
+                        sample: own.sorted().hidingSingleRows(fewestRows: fewestRows))
+                }
                 return isEarlier
                     ? ConditionColumn(range: (own.min() ?? 0)...(own.max() ?? 0))
                     : place == 0 && kind.dividesEnergy
@@ -68,10 +75,9 @@ extension ArrayTransform {
             (scaling, values, energyDependence) = Self.division(
                 kind, of: cells, energies: sample.map { Float($0.conditions[0]) }, conditions: learnConditions().rows,
                 in: detector)
-        } else if kind == .table {
+        } else if let layout {
             let coding = try TableCoding(
-                layout ?? TableLayout(fields, rows: sample), fields: fields.values, sample: sample.map(\.values),
-                count: count ?? sample.count, whitening: strength
+                layout, fields: fields.values, sample: sample, count: count ?? sample.count, whitening: strength
             ) { try survey(needsValues: true, visit: $0) }
             (scaling, values) = (.table(coding), Spread(width: coding.layout.width))
             (threshold, negligible, energyDependence) = (nil, nil, nil)
@@ -102,7 +108,7 @@ extension ArrayTransform {
             let shape = ExampleShape(arraySizes: sizes)
             let isRow = fields.values.count > 1 && sizes.count == 1 || shape.gridSizes.isEmpty
             let examples = sample.map { ordered($0.values) }
-            func visitAll(_ visit: ([Double]) -> Void) throws { try survey(needsValues: true, visit: visit) }
+            func visitAll(_ visit: ([Double]) -> Void) throws { try survey(needsValues: true) { visit($0.values) } }
             let curves =
                 try kind == .pixels
                 ? ColumnCurves(pixelsLike: examples, all: visitAll)

@@ -293,7 +293,7 @@ extension ArrayTransform {
     func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
         let example = inDetectorOrder(example)
         if case .unchanged = scaling { return example.map { Float($0) } }
-        if let table { return table.encoded(example, number: number, sigmaData: sigmaData) }
+        if let table { return table.encoded((example, conditions), number: number, sigmaData: sigmaData) }
         if case .columns(let curves) = scaling {
             let numbers = curves.encoded(example, number: number, sigmaData: sigmaData)
             return mask?.cleared(numbers, conditions) ?? numbers

@@ -11,6 +11,8 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
         case logarithm
         /// A number for each class: 1 for the example's own, otherwise 0.
         case classes(count: Int)
+        /// For very many classes: the place of the example's own in some order, and that for each of the place's two digits.
+        case digits(places: Packed<Double>)
     }
 
     let least: Double, most: Double
@@ -47,26 +49,58 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
         }
     }
 
+    /// For classes that have these `places` in some order.
+    init(places: Packed<Double>) {
+        self.init(range: 0...Double(places.numbers.count - 1))
+        form = .digits(places: places)
+    }
+
+    /// How many numbers classes with these places become.
+    static func width(_ places: Packed<Double>) -> Int { 1 + 2 * base(places) }
+
+    private static func base(_ places: Packed<Double>) -> Int {
+        Int(Double(places.numbers.count).squareRoot().rounded(.up))
+    }
+
+    private static func digits<Number: Cell>(of value: Number, _ places: Packed<Double>) -> (Number, [Number]) {
+        let (place, base) = (value.entry(of: places), Double(base(places)))
+        let first = (place / base).roundedDown
+        return (place, [first, place - first * base])
+    }
+
     /// True if the largest number is more than a magnitude above the median.
     static func spansMagnitudes<Number: BinaryFloatingPoint>(_ sorted: [Number]) -> Bool {
         sorted[0] > 0 && sorted[sorted.count - 1] > 10 * sorted[(sorted.count - 1) / 2]
     }
 
     /// How many numbers it becomes.
-    var width: Int { if case .classes(let count) = form { count } else { 1 } }
+    var width: Int {
+        switch form {
+        case .plain, .shifted, .logarithm: 1
+        case .classes(let count): count
+        case .digits(let places): places.numbers.isEmpty ? 0 : Self.width(places)
+        }
+    }
 
     func narrowed(_ value: Double) -> [Float] {
+        func oneHot(_ place: Double, count: Int) -> [Float] { (0..<count).map { Double($0) == place ? 1 : 0 } }
         switch form {
-        case .plain: [Float(value)]
+        case .plain: return [Float(value)]
         case .shifted(let origin, let unit, let isCompressed):
-            [Float(isCompressed ? signedLogarithm((value - origin) / unit) : (value - origin) / unit)]
-        case .logarithm: [Float(log(value))]
-        case .classes(let count): (0..<count).map { Double($0) == value ? 1 : 0 }
+            return [Float(isCompressed ? signedLogarithm((value - origin) / unit) : (value - origin) / unit)]
+        case .logarithm: return [Float(log(value))]
+        case .classes(let count): return oneHot(value, count: count)
+        case .digits(let places):
+            let (place, digits) = Self.digits(of: value, places)
+            return [Float(place)] + digits.flatMap { oneHot($0, count: Self.base(places)) }
         }
     }
 
     /// ``narrowed(_:)`` as operations that other programs do.
     func narrowed(_ value: GraphValue) -> GraphValue {
+        func oneHot(_ place: GraphValue, count: Int) -> GraphValue {
+            ((place - (0..<count).map(Double.init)).absolute * -1).step
+        }
         var number = value
         switch form {
         case .plain: break
@@ -76,9 +110,10 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
             let size = (number.absolute + 1).logarithm
             number = number.step.choosing(size, else: size * -1)
         case .logarithm: number = value.logarithm
-        case .classes(let count):
-            let distances = (value - (0..<count).map(Double.init)).absolute
-            number = (distances * -1).step
+        case .classes(let count): number = oneHot(value, count: count)
+        case .digits(let places):
+            let (place, digits) = Self.digits(of: value, places)
+            number = ([place] + digits.map { oneHot($0, count: Self.base(places)) }).joined()
         }
         return number.converted(toFloat64: false)
     }

@@ -101,7 +101,7 @@ package final class StudentGraph {
     lazy var status = output
 
     /// The long constants by their bits. A transform reads its tables in several places.
-    private var tables: [[UInt32]: GraphValue] = [:]
+    private var tables: [[UInt32]: GraphValue] = [:], wideTables: [[UInt64]: GraphValue] = [:]
 
     /// A result has the precision of its operands, which must agree, unless `isFloat64` is given.
     func add(_ operation: Operation, count: Int, isFloat64: Bool? = nil) -> GraphValue {
@@ -118,7 +118,10 @@ package final class StudentGraph {
     }
 
     func constant(float64 numbers: [Double]) -> GraphValue {
-        add(.constant64(numbers), count: numbers.count, isFloat64: true)
+        let bits = numbers.map(\.bitPattern)
+        let value = wideTables[bits] ?? add(.constant64(numbers), count: numbers.count, isFloat64: true)
+        if numbers.count > 1 { wideTables[bits] = value }
+        return value
     }
 
     func constant(_ numbers: [Float]) -> GraphValue {

@@ -1,188 +1,173 @@
-import DMDFiles
-import Foundation
-
 /// Makes a row of a table from the *quantities* that a network draws, so that what always holds between its columns holds in samples.
 ///
-/// The first quantities stand for the columns, in their order. The times of day follow.
+/// The places of a row are its values, then its conditions, and then the further quantities of its times.
 struct ColumnRules: Sendable, Equatable, Codable {
     enum Rule: Sendable, Equatable, Codable {
         /// The quantity is a place in `classes`, where similar ones are neighbours. `places` is the way back.
         case ordered(column: Int, classes: Packed<Double>, places: Packed<Double>)
-        /// The column has one value for each class of `key`. Its quantity is not drawn.
+        /// The column has one value for each class of `key`, except where that value is ``free``.
         case determined(column: Int, key: Int, values: Packed<Double>)
-        case time(Time)
-        case atMost(column: Int, limit: Int, Ladder)
-    }
+        /// The column is an offset from UTC, which has each of the `values` from one of the `starts` of the time `key` on.
+        case seasonal(column: Int, key: Int, starts: Packed<Double>, values: Packed<Double>)
+        case moment(TimeRule)
+        case limit(LimitRule)
+        /// Only the runs and students of f0eca60 have these two.
+        case time(EarlierTimeRule), atMost(column: Int, limit: Int, LimitRule.Ladder)
 
-    /// The values that a column can have: those of a list, or else multiples of a step.
-    struct Ladder: Sendable, Equatable, Codable {
-        /// Ascending, or empty.
-        let listed: Packed<Double>
-        /// See ``ColumnCurves/Column/stepsPerUnit``.
-        let stepsPerUnit: Double
-
-        /// Of a step. Without it, a product's rounding could lose a whole one.
-        private static let slack = 1e-6
-
-        /// The largest that does not exceed the `limit`.
-        func value(upTo limit: Double) -> Double {
-            let values = listed.numbers
-            guard values.isEmpty else { return values[(0...values.count - 1).lastOrFirst { values[$0] <= limit }] }
-            return stepsPerUnit == 0
-                ? limit : min(limit, (limit * stepsPerUnit + Self.slack).rounded(.down) / stepsPerUnit)
-        }
-
-        func value(upTo limit: GraphValue) -> GraphValue {
-            guard !listed.numbers.isEmpty else {
-                return stepsPerUnit == 0
-                    ? limit : ((limit * stepsPerUnit + Self.slack).floor / stepsPerUnit).atMost(limit)
+        /// Those that it reads or sets.
+        var places: [Int] {
+            switch self {
+            case .ordered(let column, _, _): [column]
+            case .determined(let column, let key, _), .seasonal(let column, let key, _, _),
+                .atMost(let column, let key, _):
+                [column, key]
+            case .moment(let time): [time.column, time.start?.column, time.day, time.clock].compactMap(\.self)
+            case .limit(let rule): [rule.column, rule.limit] + rule.zones.map(\.column)
+            case .time(let time): [time.column, time.start, time.clock].compactMap(\.self)
             }
-            let (values, last) = (limit.graph.constant(float64: listed.numbers), listed.numbers.count - 1)
-            let first = limit * 0
-            return values[values.lastPlace(upTo: limit, from: first, through: first + Float(last), mostSteps: last)]
         }
-    }
-
-    /// On a single axis of years, a network could tell neither night from day, nor how long a ride takes.
-    struct Time: Sendable, Equatable, Codable {
-        let column: Int
-        /// All its times are multiples of this, unless it is 1.
-        let stepSeconds: Double
-        let range: ClosedRange<Double>
-        /// The column of another time, from which the quantity counts.
-        var start: Int?
-        /// True if that is the later one.
-        var countsBack = false
-        /// The quantity for the time of day. The column's own then counts days.
-        var clock: Int?
-
-        var unitSeconds: Double { clock == nil ? stepSeconds : TimeForm.secondsPerDay }
     }
 
     /// Stands for a missing value, so that gaps compare and sort like other values. No data have such a number.
     static let gap = 2e300
     /// What is computed from a gap is larger than this.
     static let mostValue = 1.5e300
+    /// Among the values of a determined column, it leaves the choice to the network.
+    static let free = -gap
 
     let columnCount: Int
+    /// Nil in the files of f0eca60, whose rules read no conditions.
+    let conditionCount: Int?
     /// Each reads only columns that those before it have completed.
     var all: [Rule] = []
 
+    var conditionPlaces: Range<Int> { columnCount..<columnCount + (conditionCount ?? 0) }
+
     var quantityCount: Int {
-        columnCount + all.count { if case .time(let time) = $0 { time.clock != nil } else { false } }
-    }
-
-    func isDetermined(_ quantity: Int) -> Bool {
-        all.contains { if case .determined(quantity, _, _) = $0 { true } else { false } }
-    }
-
-    /// False in a damaged file.
-    var isIntact: Bool {
-        let (columns, quantities) = (0..<max(0, columnCount), 0..<max(0, quantityCount))
-        return all.allSatisfy {
-            switch $0 {
-            case .ordered(let column, let classes, let places):
-                columns ~= column && !places.numbers.isEmpty && classes.numbers.count == places.numbers.count
-            case .determined(let column, let key, let values):
-                columns ~= column && columns ~= key && !values.numbers.isEmpty
-            case .time(let time): columns ~= time.column && columns ~= time.start ?? 0 && quantities ~= time.clock ?? 0
-            case .atMost(let column, let limit, _): columns ~= column && columns ~= limit
+        all.reduce(conditionPlaces.upperBound) { count, rule in
+            switch rule {
+            case .moment(let time): count + (time.day == nil ? 0 : 1) + (time.clock == nil ? 0 : 1)
+            case .time(let time): count + (time.clock == nil ? 0 : 1)
+            case .ordered, .determined, .seasonal, .limit, .atMost: count
             }
         }
     }
 
+    /// The places that no network draws.
+    var givenPlaces: Set<Int> {
+        all.reduce(into: Set(conditionPlaces)) { places, rule in
+            if case .determined(let column, _, let values) = rule, !values.numbers.contains(Self.free) {
+                places.insert(column)
+            }
+            if case .seasonal(let column, _, _, _) = rule { places.insert(column) }
+        }
+    }
+
+    /// False in a damaged file.
+    var isIntact: Bool {
+        guard [columnCount, conditionCount ?? 0].allSatisfy((0..<1 << 32).contains) else { return false }
+        return all.flatMap(\.places).allSatisfy((0..<quantityCount).contains)
+            && all.allSatisfy {
+                switch $0 {
+                case .ordered(_, let a, let b), .seasonal(_, _, let a, let b): !a.numbers.isEmpty && !b.numbers.isEmpty
+                case .determined(_, _, let values): !values.numbers.isEmpty
+                case .moment(let time): time.timetable.isIntact
+                case .limit(let rule):
+                    rule.ladder.timetable?.isIntact != false && !rule.zones.contains { $0.seconds.numbers.isEmpty }
+                case .time, .atMost: true
+                }
+            }
+    }
+
     /// Those of a row of the data, in which NaN is a gap.
-    func quantities(of row: [Double]) -> [Double] {
-        var numbers = row + repeatElement(0, count: quantityCount - columnCount)
+    func quantities(of example: ArrayTransform.Row) -> [Double] {
+        let row = example.values + example.conditions.prefix(conditionPlaces.count)
+        var numbers = row + repeatElement(.nan, count: quantityCount - row.count)
         for rule in all {
             switch rule {
-            case .ordered(let column, _, let places): numbers[column] = places.entry(row[column])
-            case .time(let time):
-                let seconds = row[time.column] - (time.start.map { row[$0] } ?? 0)
-                let units = seconds / time.unitSeconds
-                numbers[time.column] = time.clock == nil ? units : units.rounded(.down)
-                guard let clock = time.clock else { continue }
-                numbers[clock] = (seconds - units.rounded(.down) * time.unitSeconds) / time.stepSeconds
-            case .determined, .atMost: break
+            case .ordered(let column, _, let places): numbers[column] = row[column].entry(of: places)
+            case .moment(let time): time.encode(row, into: &numbers)
+            case .time(let time): time.encode(row, into: &numbers)
+            case .determined, .seasonal, .limit, .atMost: break
             }
         }
         return numbers.map { $0.isNaN ? Self.gap : $0 }
     }
 
+    /// The values for the `quantities`, among which the conditions stand in their places.
     func row(of quantities: [Double]) -> [Double] {
         var row = quantities
-        for rule in all {
-            switch rule {
-            case .ordered(let column, let classes, _): row[column] = classes.entry(row[column])
-            case .determined(let column, let key, let values): row[column] = values.entry(row[key])
-            case .time(let time):
-                var seconds = row[time.column] * time.unitSeconds
-                if let clock = time.clock { seconds += row[clock] * time.stepSeconds }
-                if let start = time.start { seconds += row[start] }
-                row[time.column] =
-                    seconds > Self.mostValue
-                    ? Self.gap : min(time.range.upperBound, max(time.range.lowerBound, seconds))
-            case .atMost(let column, let limit, let ladder):
-                if row[limit] < row[column], row[column] < Self.mostValue {
-                    row[column] = ladder.value(upTo: row[limit])
-                }
-            }
-        }
+        complete(&row)
         return row[..<columnCount].map { $0 > Self.mostValue ? .nan : $0 }
     }
 
     /// ``row(of:)`` as operations that other programs do, in float64.
     func row(of quantities: GraphValue) -> GraphValue {
-        let graph = quantities.graph
-        var changed: [Int: GraphValue] = [:]
-        func own(_ column: Int) -> GraphValue { changed[column] ?? quantities[column] }
-        func entry(_ list: Packed<Double>, at place: GraphValue) -> GraphValue {
-            graph.constant(float64: list.numbers)[place.atLeast(0).atMost(list.numbers.count - 1)]
+        let used = Set(all.flatMap(\.places)).sorted()
+        var (cells, places) = (Array(repeating: quantities, count: quantities.count), Array(0..<quantities.count))
+        for (number, place) in used.enumerated() {
+            (cells[place], places[place]) = (quantities[place], quantities.count + number)
         }
-        func keepingGaps(_ value: GraphValue, _ other: GraphValue) -> GraphValue {
-            (value - Self.mostValue).step.choosing(value.atMost(Self.gap), else: other)
-        }
-        for rule in all {
-            switch rule {
-            case .ordered(let column, let classes, _): changed[column] = entry(classes, at: own(column))
-            case .determined(let column, let key, let values): changed[column] = entry(values, at: own(key))
-            case .time(let time):
-                var seconds = own(time.column) * time.unitSeconds
-                if let clock = time.clock { seconds = seconds + own(clock) * time.stepSeconds }
-                if let start = time.start { seconds = seconds + own(start) }
-                changed[time.column] = keepingGaps(
-                    seconds, seconds.atLeast(time.range.lowerBound).atMost(time.range.upperBound))
-            case .atMost(let column, let limit, let ladder):
-                let lowered = ladder.value(upTo: own(limit).atMost(own(column)))
-                changed[column] = keepingGaps(
-                    own(column), (own(limit) - own(column)).step.choosing(own(column), else: lowered))
-            }
-        }
-        let columns = changed.keys.sorted()
-        let places = (0..<columnCount).map { column in
-            columns.firstIndex(of: column).map { quantities.count + $0 } ?? column
-        }
-        let row = ([quantities] + columns.map(own)).joined()[places]
+        complete(&cells)
+        let row = ([quantities] + used.map { cells[$0] }).joined()[Array(places[..<columnCount])]
         let isValue = (row * -1 + Self.mostValue).step
         // 0 / 0 is NaN.
         return row * isValue / isValue
     }
 
-    /// What people should know, with the `names` of the columns.
-    func findings(_ names: [String]) -> [String] {
-        all.compactMap {
-            switch $0 {
-            case .ordered: nil
-            case .determined(let column, let key, _): "\(names[key]) determines \(names[column])"
-            case .time(let time):
-                time.start.map { "\(names[time.column]) is never \(time.countsBack ? "after" : "before") \(names[$0])" }
-            case .atMost(let column, let limit, _): "\(names[column]) never exceeds \(names[limit])"
+    private func complete<Number: Cell>(_ row: inout [Number]) {
+        for rule in all {
+            switch rule {
+            case .ordered(let column, let classes, _): row[column] = row[column].entry(of: classes)
+            case .determined(let column, let key, let values):
+                let (known, drawn) = (row[key].entry(of: values), row[column])
+                row[column] = known.ifAtLeast(known.constant(-Self.mostValue), known, else: drawn)
+            case .seasonal(let column, let key, let starts, let values):
+                row[column] = row[key].place(in: starts).entry(of: values)
+            case .moment(let time): row[time.column] = time.decoded(row)
+            case .limit(let limit): row[limit.column] = limit.decoded(row)
+            case .time(let time): row[time.column] = time.decoded(row)
+            case .atMost(let column, let limit, let ladder):
+                let range = ladder.listed.numbers.first.map { $0...Self.gap }
+                row[column] = LimitRule(column: column, limit: limit, ladder: ladder, range: range).decoded(row)
             }
         }
     }
-}
 
-extension Packed<Double> {
-    /// That at the nearest place.
-    fileprivate func entry(_ place: Double) -> Double { numbers[Int(min(Double(numbers.count - 1), max(0, place)))] }
+    /// The places in `all` of the rules that a row of the data contradicts.
+    func broken(by example: ArrayTransform.Row) -> [Int] {
+        let row = (example.values + example.conditions).map { $0.isNaN ? Self.gap : $0 }
+        return all.indices.filter { index in
+            switch all[index] {
+            case .determined(let column, let key, let values):
+                return ![Self.free, row[column]].contains(row[key].entry(of: values))
+            case .seasonal(let column, let key, let starts, let values):
+                return row[key] < Self.gap && row[key].place(in: starts).entry(of: values) != row[column]
+            case .moment(let time):
+                let (own, timetable) = (row[time.column], time.timetable)
+                return own < Self.gap && !time.fixed.contains(own)
+                    && abs(timetable.seconds(at: timetable.rung(upTo: own)) - own) > 1e-5
+            case .limit(let rule):
+                let (own, bound) = (row[rule.column], rule.bound(in: row))
+                return max(own, bound) < Self.mostValue && (rule.isLower ? own < bound : own > bound)
+            case .ordered, .time, .atMost: return false
+            }
+        }
+    }
+
+    /// What people should know, with the `columns` of values and conditions.
+    func findings(_ columns: [(name: String, isTime: Bool)]) -> [String] {
+        var said: Set<String> = []
+        return all.compactMap { rule -> String? in
+            switch rule {
+            case .determined(let column, let key, _), .seasonal(let column, let key, _, _):
+                return "\(columns[key].name) determines \(columns[column].name)"
+            case .limit(let rule):
+                let (own, other) = (columns[rule.column], columns[rule.limit])
+                let (low, high) = rule.isLower ? (other.name, own.name) : (own.name, other.name)
+                return own.isTime ? "\(high) is never before \(low)" : "\(low) never exceeds \(high)"
+            case .ordered, .moment, .time, .atMost: return nil
+            }
+        }.filter { said.insert($0).inserted }
+    }
 }

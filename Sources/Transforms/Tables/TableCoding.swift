@@ -28,12 +28,12 @@ package struct TableCoding: Sendable, Equatable, Codable {
 
     /// Learns the curves from `sample`, and their ends from all `count` rows, which `all` visits.
     init(
-        _ layout: TableLayout, fields: [Field], sample: [[Double]], count: Int, whitening strength: Double,
-        all: (_ visit: ([Double]) -> Void) throws -> Void
+        _ layout: TableLayout, fields: [Field], sample: [ArrayTransform.Row], count: Int, whitening strength: Double,
+        all: (_ visit: (ArrayTransform.Row) -> Void) throws -> Void
     ) rethrows {
         let ranges = layout.quantities.map(\.pieces.count).consecutiveRanges
         let pieces = layout.quantities.flatMap(\.pieces)
-        func forEachValue(of row: [Double], _ visit: (_ curve: Int, _ value: Double) -> Void) {
+        func forEachValue(of row: ArrayTransform.Row, _ visit: (_ curve: Int, _ value: Double) -> Void) {
             let numbers = layout.rules.quantities(of: row)
             for (quantity, own) in zip(layout.quantities, ranges) {
                 let value = numbers[quantity.place]
@@ -41,35 +41,52 @@ package struct TableCoding: Sendable, Equatable, Codable {
                 if pieces[curve].contains(value) { visit(curve, value) }
             }
         }
+        // The numbers of classes tell nothing, and rare classes are joined already.
+        let classPlaces = Set(fields.columns.enumerated().filter { $1.field.words != nil }.map(\.offset))
+        let fewestRows = layout.quantities.flatMap { quantity in
+            quantity.pieces.map { _ in classPlaces.contains(quantity.place) ? 1 : layout.fewestRows ?? 1 }
+        }
         var values = pieces.map { _ in [Double]() }
         for row in sample { forEachValue(of: row) { values[$0].append($1) } }
-        // Only held-out rows have some pieces.
+        // The sample can miss the rows of a rare piece.
+        let areScarce = zip(values, fewestRows).map { $0.count < $1 }
+        for curve in pieces.indices where areScarce[curve] { values[curve] = [] }
         var bounds = [ClosedRange<Double>?](repeating: nil, count: layout.rules.columnCount)
         var hasGaps = bounds.map { _ in false }
         try all { row in
-            forEachValue(of: row) { if values[$0].isEmpty { values[$0] = [$1] } }
-            for (column, value) in row.enumerated() where bounds[column]?.contains(value) != true {
+            forEachValue(of: row) { if areScarce[$0], values[$0].count < 100 { values[$0].append($1) } }
+            for (column, value) in row.values.enumerated() where bounds[column]?.contains(value) != true {
                 hasGaps[column] = hasGaps[column] || value.isNaN
                 guard !value.isNaN else { continue }
                 bounds[column] =
                     min(value, bounds[column]?.lowerBound ?? value)...max(value, bounds[column]?.upperBound ?? value)
             }
         }
-        let samples = zip(values, pieces).map { $0.isEmpty ? [$1.lowerBound] : $0 }
+        let samples = pieces.indices.map { curve in
+            values[curve].isEmpty
+                ? [max(pieces[curve].lowerBound, min(0, pieces[curve].upperBound))]
+                : values[curve].sorted().hidingSingleRows(fewestRows: fewestRows[curve])
+        }
         curves = try ColumnCurves(ranking: samples, fraction: Double(sample.count) / Double(count)) { visit in
-            try withoutActuallyEscaping(visit) { visit in try all { forEachValue(of: $0, visit) } }
+            for curve in pieces.indices { for value in samples[curve] { visit(curve, value) } }
+            guard
+                pieces.indices.contains(where: { fewestRows[$0] == 1 && pieces[$0].lowerBound < pieces[$0].upperBound })
+            else { return }
+            try withoutActuallyEscaping(visit) { visit in
+                try all { forEachValue(of: $0) { if fewestRows[$0] == 1 { visit($0, $1) } } }
+            }
         }
         var known = layout.classShares.makeIterator()
         shares = Packed(layout.quantities.flatMap { $0.entryCount > 0 ? known.next() ?? [] : [1] })
         (self.layout, firstCurves) = (layout, ranges.map(\.lowerBound))
         (factors, rowCount) = (Packed(pieces.map { _ in 1 }), count)
         gapMarks = zip(bounds, hasGaps).map { range, hasGaps in
-            let (least, most) = (range?.lowerBound ?? 0, range?.upperBound ?? 0)
+            let (least, most) = (range?.coarse.lowerBound ?? 0, range?.coarse.upperBound ?? 0)
             return hasGaps ? least - (most > least ? (most - least) / 10 : max(1, abs(least))) : nil
         }
         needsFloat64 = fields.columns.enumerated().contains { column, own in
             let values =
-                (sample.map { $0[column] }
+                (sample.map { $0.values[column] }
                 + [bounds[column]?.lowerBound, bounds[column]?.upperBound].compactMap(\.self))
                 .filter { !$0.isNaN }.sorted()
             guard !own.field.kind.fitsFloat32, !values.isEmpty else { return false }
@@ -103,18 +120,14 @@ package struct TableCoding: Sendable, Equatable, Codable {
     package func notes(_ fields: ArrayTransform.Fields) -> [String] {
         let (findings, columns) = (layout.findings(fields), fields.values.columns)
         let gaps = zip(columns, gapMarks).filter { $1 != nil }.map(\.0.name.onOneLine)
-        let many = columns.filter { $0.field.words?.count ?? 0 > Field.mostFewClasses }.map(\.name.onOneLine)
         return [
             findings.isEmpty ? nil : "in the samples as in the data, " + findings.prefix(20).joined(separator: "; "),
             gaps.isEmpty ? nil : "samples have gaps in \(gaps.listed(most: 20)), as the data do",
-            many.isEmpty
-                ? nil
-                : "the student keeps all classes of \(many.listed()); if they identify people, name only the other columns in data.values",
         ].compactMap(\.self)
     }
 
     /// The numbers that a network learns for the row with this `number`.
-    func encoded(_ row: [Double], number: Int, sigmaData: Float) -> [Float] {
+    func encoded(_ row: ArrayTransform.Row, number: Int, sigmaData: Float) -> [Float] {
         let values = layout.rules.quantities(of: row)
         var (numbers, entries) = ([Float](), [Float]())
         for (quantity, first) in zip(layout.quantities, firstCurves) {
@@ -214,7 +227,12 @@ package struct TableCoding: Sendable, Equatable, Codable {
         forEachNumber(of: rows, pieces: pieces, sigmaData: sigmaData) { row, place, curve, z in
             values[row * count + place] = curves.value(at: z, in: curves.columns.numbers[curve])
         }
-        return conditions.indices.map { layout.rules.row(of: Array(values[$0 * count..<($0 + 1) * count])) }
+        let given = layout.rules.conditionPlaces
+        return conditions.enumerated().map { row, known in
+            var quantities = Array(values[row * count..<(row + 1) * count])
+            quantities.replaceSubrange(given, with: known.prefix(given.count))
+            return layout.rules.row(of: quantities)
+        }
     }
 
     /// ``decoded(_:conditions:sigmaData:)`` as operations that other programs do, in float64.
@@ -263,9 +281,10 @@ package struct TableCoding: Sendable, Equatable, Codable {
             z = z.converted(toFloat64: true) * row.graph.constant(float64: directions.map(Double.init))[chosen]
         }
         let values = curves.decoded(z, columns: chosen, sigmaData: sigmaData)
-        let places = (0..<layout.rules.quantityCount).map { place in
-            layout.quantities.firstIndex { $0.place == place } ?? 0
-        }
-        return layout.rules.row(of: values[places])
+        var places = [Int](repeating: 0, count: layout.rules.quantityCount)
+        for (index, quantity) in layout.quantities.enumerated() { places[quantity.place] = index }
+        let given = layout.rules.conditionPlaces
+        places.replaceSubrange(given, with: values.count..<values.count + given.count)
+        return layout.rules.row(of: (given.isEmpty ? values : [values, conditions].joined())[places])
     }
 }

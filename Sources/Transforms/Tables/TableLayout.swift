@@ -1,4 +1,4 @@
-import DMDFiles
+package import DMDFiles
 
 /// Which numbers a network draws for a row of a table.
 ///
@@ -41,6 +41,10 @@ package struct TableLayout: Sendable, Equatable, Codable {
     package private(set) var classShares: [[Float]] = []
     /// For each quantity.
     private(set) var exclusions: [[Exclusion]] = []
+    /// Fewer rows must not show their value; nil in the files of f0eca60.
+    let fewestRows: Int?
+    /// For each condition with very many classes, their places in an order in which similar ones are neighbours.
+    private(set) var conditionOrders: [Int: Packed<Double>]?
 
     /// More classes share pieces. So a network does not grow with their number.
     static let mostPieces = 48
@@ -52,9 +56,10 @@ package struct TableLayout: Sendable, Equatable, Codable {
     private static let mostSpikes = 12
     /// A pair that no row has is excluded if independent columns would give it to so many rows.
     private static let fewestExpected = 7.0
-    /// So is one that they would give to a hundred times its rows, if it has at most this share of all. Those rows count as mistakes in
-    /// the data; a student would draw far more of them.
-    private static let mostMistakenShare = 1e-4
+    /// A network reads more classes of a condition by their places.
+    private static let mostOneHot = 256
+    /// So many rows that contradict a layout in one way tell enough about it.
+    private static let mostWitnesses = 30
     private static let signs = [-ColumnRules.mostValue...0, 0...ColumnRules.mostValue]
 
     var numberCount: Int { quantities.count(where: \.hasNumber) }
@@ -65,22 +70,98 @@ package struct TableLayout: Sendable, Equatable, Codable {
         Array(([numberCount] + quantities.map(\.entryCount)).consecutiveRanges.dropFirst())
     }
 
+    /// How many numbers a network reads for these conditions.
+    package func numberCount(of conditions: [Field]) -> Int {
+        conditions.columns.enumerated().reduce(0) { count, own in
+            count + (conditionOrders?[own.offset].map(ConditionColumn.width) ?? own.element.field.words?.count ?? 1)
+        }
+    }
+
+    /// The layout of a table that may be too large for the memory.
+    ///
+    /// It is found in the `sample`, which has the rows at `sampled`. Then `all` visits each row with its place, and those that contradict
+    /// the layout join the sample. The shares are those of the rows that are not `heldOut`.
+    package static func of(
+        _ fields: ArrayTransform.Fields, sample: [ArrayTransform.Row], sampled: Set<Int>, heldOut: Set<Int>,
+        fewestRows: Int, all: (_ visit: (Int, ArrayTransform.Row) -> Void) throws -> Void
+    ) rethrows -> Self {
+        var (rows, sampled, rounds) = (sample, sampled, 0)
+        while true {
+            var layout = Self(fields, rows: rows, fewestRows: fewestRows)
+            var (sizes, witnesses) = (layout.quantities.map { $0.pieces.map { _ in 0 } }, [[Int]: Int]())
+            let known = rows.count
+            try all { place, row in
+                let numbers = layout.rules.quantities(of: row)
+                let pieces = layout.quantities.map { $0.piece(of: numbers[$0.place]) }
+                if !heldOut.contains(place) { for (index, piece) in pieces.enumerated() { sizes[index][piece] += 1 } }
+                guard !sampled.contains(place) else { return }
+                for objection in layout.objections(of: row, numbers, pieces)
+                where witnesses[objection, default: 0] < mostWitnesses {
+                    witnesses[objection, default: 0] += 1
+                    if sampled.insert(place).inserted { rows.append(row) }
+                }
+            }
+            layout.classShares = sizes.filter { $0.count > 1 }.map(shares)
+            rounds += 1
+            if rows.count == known || rounds == 3 { return layout }
+        }
+    }
+
+    /// A key for each way in which no sample could be like this row.
+    private func objections(of row: ArrayTransform.Row, _ numbers: [Double], _ pieces: [Int]) -> [[Int]] {
+        var found = rules.broken(by: row).map { [$0] }
+        for (index, piece) in pieces.enumerated() {
+            let value = numbers[quantities[index].place]
+            if !quantities[index].pieces[piece].contains(value) {
+                found.append([index, value == ColumnRules.gap ? 1 : 0])
+            }
+            for (number, exclusion) in exclusions[index].enumerated() {
+                let cause =
+                    switch exclusion.cause {
+                    case .condition(let place): Int(row.conditions[place])
+                    case .quantity(let other): pieces[other]
+                    }
+                let pair = cause * quantities[index].pieces.count + piece
+                if exclusion.pairs.numbers[pair] == 1 { found.append([index, number, pair]) }
+            }
+        }
+        return found
+    }
+
+    /// A piece that only held-out rows have gets half a row.
+    private static func shares(of sizes: [Int]) -> [Float] {
+        let rows = sizes.map { max(0.5, Double($0)) }
+        let total = rows.reduce(0, +)
+        return rows.map { Float($0 / total) }
+    }
+
     /// Learns it from at least one row, in which NaN is a gap.
-    package init(_ fields: ArrayTransform.Fields, rows: [ArrayTransform.Row]) {
-        let columns = fields.values.columns.map(\.field)
-        let rules = ColumnRules(columns, rows: rows.map(\.values))
-        let numbers = rows.map { rules.quantities(of: $0.values) }
+    package init(_ fields: ArrayTransform.Fields, rows: [ArrayTransform.Row], fewestRows: Int = 1) {
+        let (all, valueCount) = ((fields.values + fields.conditions).columns.map(\.field), fields.values.width)
+        let columns = all.indices.map { place in
+            rows.map { place < valueCount ? $0.values[place] : $0.conditions[place - valueCount] }
+                .map { $0.isNaN ? ColumnRules.gap : $0 }
+        }
+        let rules = ColumnRules(all, columns: columns, conditionCount: all.count - valueCount, fewestRows: fewestRows)
+        let (numbers, given) = (rows.map(rules.quantities), rules.givenPlaces)
         let signed = Self.drawnBySize(
             among: stride(from: 0, to: rows.count, by: 1 + rows.count / 2000).map { numbers[$0] })
-        self.rules = rules
-        quantities = (0..<rules.quantityCount).filter { !rules.isDetermined($0) }.map { place in
+        (self.rules, self.fewestRows) = (rules, fewestRows)
+        // A network must draw something, even if the conditions determine all.
+        let drawn = (0..<rules.quantityCount).filter { !given.contains($0) }
+        quantities = (drawn.isEmpty ? [0] : drawn).map { place in
             FileProgress.note()
             let values = numbers.map { $0[place] }
-            let words = place < columns.count ? columns[place].words : nil
+            let words = place < valueCount ? all[place].words : nil
             return Quantity(
                 place: place,
                 pieces: words.map { Self.pieces(ofClasses: values, count: $0.count) }
-                    ?? Self.pieces(of: values, bySign: signed.contains(place)))
+                    ?? Self.pieces(of: values, bySign: signed.contains(place), fewestRows: fewestRows))
+        }
+        for place in rules.conditionPlaces {
+            guard let count = all[place].words?.count, count > Self.mostOneHot else { continue }
+            let order = ColumnRules.similarOrder(of: place, count: count, in: columns)
+            conditionOrders = (conditionOrders ?? [:]).merging([place - valueCount: order.places]) { $1 }
         }
         var known: [(cause: Exclusion.Cause, count: Int, pieces: [Int])] = []
         for (place, column) in fields.conditions.columns.enumerated() {
@@ -91,8 +172,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
             exclusions.append([])
             guard quantity.entryCount > 0 else { continue }
             let (count, own) = (quantity.entryCount, numbers.map { quantity.piece(of: $0[quantity.place]) })
-            let sizes = own.reduce(into: [Float](repeating: 0, count: count)) { $0[$1] += 1 }
-            classShares.append(sizes.map { $0 / Float(rows.count) })
+            classShares.append(Self.shares(of: own.reduce(into: Array(repeating: 0, count: count)) { $0[$1] += 1 }))
             guard known.count < ColumnRules.mostSearched else { continue }
             exclusions[index] = known.compactMap { other in
                 let pairs = Self.excludedPairs(other.pieces, other.count, own, count)
@@ -116,17 +196,18 @@ package struct TableLayout: Sendable, Equatable, Codable {
         return pieces
     }
 
-    private static func pieces(of values: [Double], bySign: Bool) -> [ClosedRange<Double>] {
+    private static func pieces(of values: [Double], bySign: Bool, fewestRows: Int) -> [ClosedRange<Double>] {
         let tally = Tally(values.sorted())
         let areCodes = tally.isClosed(mostValues: mostCodes)
         let spikes = spikes(among: tally.counts).map { tally.values[$0] }
         let own = zip(tally.values, tally.counts).filter { value, count in
             let share = value == 0 ? frequentShareOfZero : frequentShare
-            return areCodes || value == ColumnRules.gap || spikes.contains(value)
-                || Double(count) >= max(5, share * Double(values.count))
+            let isFrequent = areCodes || spikes.contains(value) || Double(count) >= max(5, share * Double(values.count))
+            return value > ColumnRules.mostValue || isFrequent && count >= fewestRows
         }
         let rest = bySign ? signs : [-ColumnRules.mostValue...ColumnRules.mostValue]
-        return own.map { $0.0...$0.0 } + (own.count < tally.values.count ? rest : [])
+        let restCount = own.reduce(values.count) { $0 - $1.1 }
+        return own.map { $0.0...$0.0 } + (own.isEmpty || !areCodes && restCount >= fewestRows ? rest : [])
     }
 
     /// The places of the values that are far more frequent than their neighbours, such as a list price or a legal limit. Such a value
@@ -153,7 +234,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
         let columns = rows[0].indices.prefix(ColumnRules.mostSearched).map { place in rows.map { $0[place] } }
         let signed = columns.indices.filter { place in
             [-1.0, 1].allSatisfy { sign in
-                10 * columns[place].count { sign * $0 > 0 && $0 != ColumnRules.gap } >= rows.count
+                10 * columns[place].count { sign * $0 > 0 && $0 < ColumnRules.mostValue } >= rows.count
             }
         }
         guard !signed.isEmpty else { return [] }
@@ -181,14 +262,14 @@ package struct TableLayout: Sendable, Equatable, Codable {
         }
         return seen.indices.map { pair in
             let expected = sizes.first[pair / secondCount] * sizes.second[pair % secondCount] / Double(first.count)
-            let isMistake = seen[pair] <= mostMistakenShare * Double(first.count)
-            return isMistake && expected >= max(fewestExpected, 100 * seen[pair]) ? 1 : 0
+            return seen[pair] == 0 && expected >= fewestExpected ? 1 : 0
         }
     }
 
     /// False in a damaged file.
     func isIntact(conditionCount: Int) -> Bool {
-        guard rules.isIntact, exclusions.count == quantities.count, !quantities.isEmpty,
+        guard rules.isIntact, rules.conditionPlaces.count <= conditionCount, exclusions.count == quantities.count,
+            !quantities.isEmpty,
             classShares.map(\.count) == quantities.map(\.entryCount).filter({ $0 > 0 })
         else { return false }
         return quantities.enumerated().allSatisfy { index, quantity in
@@ -220,7 +301,8 @@ package struct TableLayout: Sendable, Equatable, Codable {
             }
         }
         let columns = pairs.sorted { $0.count > $1.count }.map(\.text).listed(most: 20)
-        return rules.findings(names)
+        let all = (fields.values + fields.conditions).columns.map { ($0.name.onOneLine, $0.field.time != nil) }
+        return rules.findings(all)
             + (pairs.isEmpty
                 ? []
                 : ["some values never go together: \(columns)"])

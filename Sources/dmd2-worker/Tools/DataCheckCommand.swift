@@ -35,12 +35,15 @@ struct DataCheckCommand: ParsableCommand {
 
     func validate() throws {
         for key in overrides.assignments.map({ String($0.prefix { $0 != "=" }) }) where !TableHints.keys.contains(key) {
-            throw ValidationError("--set takes \(TableHints.keys.listed(most: 5)) here, not \(key)")
+            throw ValidationError("--set takes \(TableHints.keys.listed()) here, not \(key)")
         }
     }
 
     func run() throws {
-        if let sheet { try AtomicFile.checkPlace(sheet) }
+        if let sheet {
+            try OutputPath(sheet).check(inputs: paths.map { ("one of the files to check", $0) })
+            Readers(of: paths, at: sheet).limitNewFiles()
+        }
         let path = paths[0]
         for path in paths where !ArrayFile.isPattern(path) && !FileManager.default.fileExists(atPath: path) {
             throw CommandFailure(.inputMissing, "\(path): no such file or folder")
