@@ -47,13 +47,15 @@ package struct RealObservables: Sendable {
     let parts: StandardParts?
     private let classes: Int
     private var medians: [Float] = [], spreads: [Float] = []
-    /// `[width, width]` and `[width]`.
+    /// `[width, width]` and `[width]`. For wide rows, the first is only the diagonal, `[width]`.
     private var decorrelation = Tensor(uninitialized: Shape(0)), offsets = Tensor(uninitialized: Shape(0))
     /// `[examples, width]`.
     private(set) var rows = Tensor(uninitialized: Shape(0))
 
     /// Added to each variance, as a share of 1. It limits how much a relation that holds exactly is magnified.
     private static let ridge = 2e-3
+    /// Wider rows are only standardised, since the correlations would cost the cube of their width.
+    private static let mostCorrelated = 512
 
     /// `classes` is the number of labels that a row tells apart; 0 leaves them out.
     package init(_ observables: any ExampleObservables, examples: Tensor, _ condition: Condition, classes: Int) {
@@ -116,7 +118,13 @@ package struct RealObservables: Sendable {
     /// Rows in the units in which the real ones have the mean 0 and no correlations. There a small difference between two
     /// observables that nearly agree counts as much as each of them.
     func decorrelated(_ rows: Variable) -> Variable {
-        linear(rows, weight: Variable(decorrelation), bias: Variable(offsets))
+        guard width > Self.mostCorrelated else {
+            return linear(rows, weight: Variable(decorrelation), bias: Variable(offsets))
+        }
+        func each(_ row: Tensor) -> Variable {
+            Variable(Tensor(Array(repeatElement(row.elements, count: rows.shape[0]).joined()), rows.shape))
+        }
+        return add(multiply(rows, each(decorrelation)), each(offsets))
     }
 
     /// Each row beside its ``decorrelated(_:)`` form.
@@ -163,6 +171,15 @@ package struct RealObservables: Sendable {
     /// L⁻¹ and -L⁻¹ mean, where L Lᵀ is the covariance of the rows plus the ridge.
     private static func decorrelation(of rows: Tensor) -> (matrix: Tensor, offsets: Tensor) {
         let (count, order, numbers) = (rows.shape[0], rows.shape[1], rows.elements.map(Double.init))
+        if order > mostCorrelated {
+            let moments = (0..<order).map { column in
+                let own = stride(from: column, to: numbers.count, by: order).map { numbers[$0] }
+                let mean = own.reduce(0, +) / Double(count)
+                let gain = 1 / (own.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(count) + ridge).squareRoot()
+                return (gain: Float(gain), offset: Float(-mean * gain))
+            }
+            return (Tensor(moments.map(\.gain), Shape(order)), Tensor(moments.map(\.offset), Shape(order)))
+        }
         var (factor, means) = ([Double](repeating: 0, count: order * order), [Double](repeating: 0, count: order))
         for first in stride(from: 0, to: numbers.count, by: order) {
             for i in 0..<order {
