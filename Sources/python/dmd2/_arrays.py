@@ -1,5 +1,6 @@
 """Arrays of NumPy from whatever holds numbers, and the file in which `dmd2` gets them."""
 
+import importlib
 import numbers
 import re
 import unicodedata
@@ -50,6 +51,32 @@ def plain(values: Data, name: str) -> Array:
     if np.ma.is_masked(array):
         array = np.ma.filled(array.astype(np.result_type(array.dtype, np.float32)), np.nan)
     return np.atleast_1d(np.asarray(array, str if array.dtype == object else None))
+
+
+def as_series(values: Data) -> Data:
+    import pandas
+
+    if isinstance(values, (pandas.Series, pandas.Index, pandas.api.extensions.ExtensionArray)):
+        return pandas.Series(values)
+    if isinstance(values, (list, tuple)):
+        return pandas.Series(values, dtype=object)
+    return pandas.Series(as_array(values, "conditions").ravel())
+
+
+def typed(column: Data, dtype: str) -> Data:
+    """Another version of pandas, or one without pyarrow, may not know the type. The values are right without it."""
+    import pandas
+
+    try:
+        # pandas cannot parse Arrow's decimals, and takes its strings for others.
+        if found := re.fullmatch(r"(string|decimal\d+)(?:\((.*)\))?\[pyarrow\]", dtype):
+            make = getattr(importlib.import_module("pyarrow"), found[1])
+            known = pandas.ArrowDtype(make(*map(int, re.findall(r"\d+", found[2] or ""))))
+        else:
+            known = pandas.api.types.pandas_dtype(dtype)
+    except (TypeError, ImportError, NotImplementedError):
+        return column
+    return column if isinstance(known, np.dtype) and known.kind == "U" else column.astype(known)
 
 
 def distinct(texts: Iterable[str]) -> list[str]:

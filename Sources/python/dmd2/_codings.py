@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import TypeAlias
 
 import numpy as np
 
-from ._arrays import as_array, distinct, plain
+from ._arrays import as_array, as_series, distinct, plain, typed
 from ._messages import BAD_DATA, Error, listed, warn
+from ._times import KINDS, Times, without_arrow
 from ._types import Array, Data
 from ._values import from_json, to_json
 
 # The limits of `dmd2`: see WordArray.swift.
 FEW_CLASSES, MOST_CLASSES = 100, 50_000
+# The class in which it joins those of very few rows.
+RARE = "(rare)"
 
 
 class Unlearnable(Error):
@@ -45,8 +50,12 @@ class Numbers:
 
     dtype: str
     stored_dtype: str
+    # Those of a column of `Decimal`, or -1 for one of `int` objects.
+    decimals: int | None = None
 
     def encode(self, values: Data, name: str) -> Array:
+        if self.decimals is not None:
+            return np.asarray(as_series(values).astype(float))
         if str(getattr(values, "dtype", None)) == self.dtype:
             with suppress(TypeError, ValueError):  # dmd2 names what is no number
                 filled = values.astype(float) if getattr(values, "hasnans", False) else values
@@ -54,7 +63,11 @@ class Numbers:
         return plain(values, name)
 
     def decode(self, array: Array) -> Data:
-        return _typed(_series(_cast(array, self.stored_dtype)), self.dtype)
+        if self.decimals is None:
+            return typed(as_series(_cast(array, self.stored_dtype)), self.dtype)
+        kind = int if self.decimals < 0 else Decimal
+        numbers = [None if x != x else kind(f"{x:.{max(0, self.decimals)}f}") for x in array.tolist()]
+        return typed(as_series(numbers), self.dtype)
 
 
 @dataclass
@@ -69,9 +82,9 @@ class Classes:
     is_ordered: bool
 
     def encode(self, values: Data, name: str) -> Array:
-        places, given = _factorized(_series(values))
+        places, given = _factorized(as_series(values))
         known = self._column(np.arange(len(self.values)))
-        own = [None if value is None else typed for value, typed in zip(self.values, known, strict=True)]
+        own = [None if value is None else own for value, own in zip(self.values, known, strict=True)]
         codes = dict(zip(map(str, own), self.codes, strict=True)) | dict(zip(own, self.codes, strict=True))
 
         def code(value: Data) -> Data:
@@ -80,10 +93,12 @@ class Classes:
                     return codes[key]
             if isinstance(value, str) and self.dtype.startswith(("datetime", "timedelta")):
                 with suppress(KeyError, ValueError):
-                    return codes[_typed(_series([value]), self.dtype)[0]]
-            # As on the command line and in exports, a number counts the sorted words.
-            if all(isinstance(word, str) and not word[:1].isdigit() for word in own) and value in range(len(own)):
-                return sorted(self.codes)[int(value)]
+                    return codes[typed(as_series([value]), self.dtype)[0]]
+            # A number counts the categories as pandas does, and otherwise the sorted words.
+            words = sorted(self.codes) if self.categories is None else [codes.get(str(own)) for own in self.categories]
+            are_words = all(isinstance(word, str) and not word[:1].isdigit() for word in own)
+            if are_words and value in range(len(words)) and words[int(value)] is not None:
+                return words[int(value)]
             raise Error(f"{value!r} is not a class of {name}; the data have {listed(map(repr, own))}", BAD_DATA)
 
         return np.array(list(map(code, given)))[places]
@@ -95,43 +110,34 @@ class Classes:
         borders = codes[:-1] if codes.dtype.kind == "U" else codes[:-1] / 2 + codes[1:] / 2
         return self._column(order[np.searchsorted(borders, array)])
 
+    def keep_only(self, words: list[str]) -> None:
+        """Forgets the classes that the student has not learnt, so that not even the categories of samples name them."""
+        known = set(words)
+        if RARE not in known or RARE in self.codes:
+            return
+        pairs = list(zip(self.values, self.codes, strict=True))
+        gone = {repr(value) for value, code in pairs if code not in known}
+        joined = RARE if all(isinstance(value, str | None) for value in self.values) else None
+        self.values = [value for value, code in pairs if code in known] + [joined]
+        self.codes = [code for code in self.codes if code in known] + [RARE]
+        if self.categories is None:
+            self.dtype = {"int64": "Int64", "uint64": "UInt64"}.get(self.dtype, self.dtype)
+        else:
+            self.categories = [own for own in self.categories if repr(own) not in gone] + [RARE] * (joined == RARE)
+
     def _column(self, places: Array) -> Data:
         import pandas
 
-        def typed(stored: list[Data]) -> Data:
-            return _typed(pandas.Series(list(map(from_json, stored)), dtype=object), self.dtype)
+        def column(stored: list[Data]) -> Data:
+            return typed(pandas.Series(list(map(from_json, stored)), dtype=object), self.dtype)
 
         if self.categories is None:
-            return typed(self.values).take(places).reset_index(drop=True)
+            return column(self.values).take(places).reset_index(drop=True)
         numbers = {repr(category): number for number, category in enumerate(self.categories)}
         used = np.array([numbers.get(repr(value), -1) for value in self.values])
-        categories = typed(self.categories)
+        categories = column(self.categories)
         dtype = pandas.CategoricalDtype(pandas.Index(categories, dtype=categories.dtype), self.is_ordered)
         return pandas.Series(pandas.Categorical.from_codes(used[places], dtype=dtype))
-
-
-@dataclass
-class Times:
-    """Dates or durations, which `dmd2` gets without their zone. The step is the longest that reaches all of them."""
-
-    dtype: str
-    first: Data
-    step: Data
-
-    def encode(self, values: Data, name: str) -> Array:
-        try:
-            return _on_the_clock(_typed(_series(values), self.dtype)).to_numpy()
-        except (TypeError, ValueError) as failure:
-            raise Error(f"{name} takes values of the type {self.dtype}: {failure}", BAD_DATA) from failure
-
-    def decode(self, array: Array) -> Data:
-        import pandas
-
-        first, step = from_json(self.first), from_json(self.step)
-        times = first + (_series(array) - first).dt.round(step)
-        if zone := getattr(pandas.api.types.pandas_dtype(self.dtype), "tz", None):
-            times = times.dt.tz_localize(zone, ambiguous=np.ones(len(times), bool), nonexistent="shift_forward")
-        return _typed(times, self.dtype)
 
 
 Coding: TypeAlias = Plain | Numbers | Classes | Times
@@ -143,22 +149,31 @@ def coding_of_array(values: Data, name: str, has_model: bool) -> Coding:
     is_categorical = str(getattr(values, "dtype", None)) == "category"
     if array.ndim == 1 and (is_categorical or array.dtype.kind in "OMm"):
         with suppress(ImportError):
-            return coding_of_column(_series(values), name, has_model)
+            return coding_of_column(as_series(values), name, has_model)
     if array.dtype == object and array.size != len(np.atleast_1d(array)):
         raise Error(f"{name} has other objects than numbers; give a table with words as a data frame of pandas")
     return Plain(array.dtype.name if array.dtype.kind in "biuf" else None, np.ma.isMaskedArray(array))
 
 
-def coding_of_column(column: Data, name: str, has_model: bool) -> Coding:
-    """A column keeps the meaning that its type gives it. A given model gets the numbers themselves."""
+def coding_of_column(column: Data, name: str, has_model: bool, zoned: Sequence[tuple[Data, Times]] = ()) -> Coding:
+    """A column keeps the meaning that its type gives it. A given model gets the numbers themselves.
+
+    `zoned` are the times with zones that come before it in its table.
+    """
     import pandas
 
-    kind, missing_count = pandas.api.types.infer_dtype(column.dropna()), int(column.isna().sum())
+    filled, missing_count = without_arrow(column.dropna()), int(column.isna().sum())
+    kind = pandas.api.types.infer_dtype(filled).removesuffix("64")
     if missing_count == len(column):
         raise Unlearnable(f"the column {name} is empty", BAD_DATA)
+    if kind in KINDS and not has_model:
+        return Times.of(column, kind, name, zoned)
     if kind not in ("integer", "floating", "mixed-integer-float", "decimal", "boolean"):
         return _coding_of_objects(column, name, has_model)
-    if missing_count and kind == "boolean":
+    # float64 would round such numbers to others.
+    is_long = kind == "integer" and max(int(filled.max()), -int(filled.min())) > 2**53
+    are_codes = is_long and not has_model and _are_few_classes(column.nunique(), len(column))
+    if are_codes or missing_count and kind == "boolean":
         return _coding_of_objects(column, name, has_model)
     if missing_count and has_model:
         raise Error(
@@ -166,19 +181,16 @@ def coding_of_column(column: Data, name: str, has_model: bool) -> Coding:
             "use fillna or dropna",
             BAD_DATA,
         )
+    if kind == "decimal":
+        return Numbers(str(column.dtype), "float64", max(0, *(-x.as_tuple().exponent for x in filled if x.is_finite())))
     if missing_count:
-        return Numbers(str(column.dtype), "float32" if str(column.dtype).lower() == "float32" else "float64")
+        stored_dtype = "float32" if getattr(column.dtype, "numpy_dtype", column.dtype) == np.float32 else "float64"
+        return Numbers(str(column.dtype), stored_dtype, -1 if kind == "integer" and column.dtype == object else None)
     stored = np.asarray(column.infer_objects(), getattr(column.dtype, "numpy_dtype", None))
-    # float64 would round such numbers to others.
-    is_long = kind == "integer" and max(int(column.max()), -int(column.min())) > 2**53
-    if is_long and not has_model and _are_few_classes(column.nunique(), len(column)):
-        return _coding_of_objects(column, name, has_model)
     return Numbers(str(column.dtype), "float64" if stored.dtype == object else stored.dtype.name)
 
 
 def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
-    import pandas
-
     try:
         _, values = _factorized(column)
     except TypeError as failure:
@@ -186,29 +198,23 @@ def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
     categories = column.cat.categories if str(column.dtype) == "category" else None
     if categories is not None:
         values.sort(key=lambda value: -1 if value is None else categories.get_loc(value))
-    are_times = str(column.dtype).startswith(("datetime64", "timedelta64"))
     codes: list[Data]
     if has_model:
         codes = list(map(to_json, values))
         if not all(isinstance(code, (int, float)) for code in codes):
             raise Error(f"{name} has {listed(values, 3)}; give the numbers that the model saw in training", BAD_DATA)
-    elif _are_few_classes(len(values), len(column)) or not are_times and _are_many_classes(column):
+    elif _are_few_classes(len(values), len(column)) or _are_many_classes(column):
         codes = distinct("(missing)" if x is None else str(x).replace("\0", "").strip()[:80] or '""' for x in values)
-    elif categories is not None:
+    elif categories is not None and column.cat.ordered:
         warn(
             f"the {len(values)} categories of {name} are too rare to be classes, so their places in its order are "
             "learnt as numbers, and neighbours get mixed up; join rare ones"
         )
         codes = list(range(len(values)))
-    elif are_times:
-        times = _on_the_clock(column.dropna())
-        spans = (times - times.min()).to_numpy()
-        step = pandas.Timedelta(np.gcd.reduce(spans.view(np.int64)).astype(spans.dtype))
-        return Times(str(column.dtype), to_json(times.min()), to_json(step))
     else:
         raise Unlearnable(
             f"the column {name} has {len(values)} different values, too many to be classes, as names and "
-            "identifiers do; otherwise convert it with pandas.to_numeric, pandas.to_datetime or astype('category')",
+            "identifiers do; otherwise convert it with pandas.to_numeric or pandas.to_datetime",
             BAD_DATA,
         )
     stored = list(map(to_json, values))
@@ -228,35 +234,10 @@ def _are_many_classes(column: Data) -> bool:
     return bool(is_short and 5 * (counts == 1).sum() <= counts.sum())
 
 
-def _on_the_clock(times: Data) -> Data:
-    return times.dt.tz_localize(None) if getattr(times.dtype, "tz", None) else times
-
-
 def _factorized(column: Data) -> tuple[Array, list[Data]]:
     """The place of each row's value, and the different values. A missing one is None, at the place -1."""
     places, values = column.factorize()
     return places, list(values) + [None] * bool((places < 0).any())
-
-
-def _series(values: Data) -> Data:
-    import pandas
-
-    if isinstance(values, (pandas.Series, pandas.Index, pandas.api.extensions.ExtensionArray)):
-        return pandas.Series(values)
-    if isinstance(values, (list, tuple)):
-        return pandas.Series(values, dtype=object)
-    return pandas.Series(as_array(values, "conditions").ravel())
-
-
-def _typed(column: Data, dtype: str) -> Data:
-    """Another version of pandas, or one without pyarrow, may not know the type. The values are right without it."""
-    import pandas
-
-    try:
-        known = pandas.api.types.pandas_dtype(dtype)
-    except (TypeError, ImportError, NotImplementedError):
-        return column
-    return column if known.kind == "U" else column.astype(known)
 
 
 def _cast(array: Array, dtype: str) -> Array:

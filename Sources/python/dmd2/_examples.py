@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
+from pathlib import Path
 
 import numpy as np
 
@@ -12,6 +14,7 @@ from ._arrays import array_names, as_array
 from ._codings import Unlearnable, coding_of_array, coding_of_column
 from ._form import Field, Form, by_name, in_order
 from ._messages import BAD_DATA, Error, listed, warn
+from ._times import Times
 from ._types import Array, Data
 from ._values import to_json
 
@@ -24,6 +27,8 @@ class Examples:
     arrays: dict[str, Array] = field(default_factory=dict)
     # Arguments of the model that are the same for all examples.
     constants: dict[str, Data] = field(default_factory=dict)
+    # Those of a table, as they were given.
+    columns: dict[str, Data] = field(default_factory=dict)
 
     def __len__(self) -> int:
         return len(self.arrays[self.value_names[0]])
@@ -31,6 +36,22 @@ class Examples:
     def add(self, own: Field, values: Data) -> None:
         self.form.fields.append(own)
         self.arrays[own.name] = own.coding.encode(values, own.name)
+
+    def are_stored_in(self, folder: Path) -> bool:
+        """True if f0eca60 has made that folder of this table. It chose other codings, and left out times that are objects."""
+        with suppress(KeyError, Error, OSError), np.load(folder / "data.npz") as stored:
+            form = Form.read(folder / "form.json")
+            arrays = {own.name: own.coding.encode(self.columns[own.name], own.name) for own in form.fields}
+            added = [own.coding for own in self.form.fields if own.name not in arrays]
+            return (
+                all(isinstance(own, Times) and own.dtype.endswith(("object", "[pyarrow]")) for own in added)
+                and all(
+                    a.shape == stored[name].shape and a.tobytes() == stored[name].tobytes()
+                    for name, a in arrays.items()
+                )
+                and form.conditions == self.form.conditions
+            )
+        return False
 
     @property
     def value_names(self) -> list[str]:
@@ -141,10 +162,15 @@ def _of_table(table: Data, conditions: list[Data], has_model: bool) -> Examples:
         form.level_names = list(map(to_json, table.columns.names))
         if levels := [name for name in table.index.names if name is not None]:
             warn(f"left out the index {listed(levels)}; reset_index() makes it a column")
-    examples = Examples(form)
+    examples, zoned = Examples(form), list[tuple[Data, Times]]()
     for name, (label, values) in zip(names, table.items(), strict=True):
+        examples.columns[name] = values
         try:
-            coding = (coding_of_column if is_frame else coding_of_array)(values, name, has_model)
+            if is_frame:
+                coding = coding_of_column(values, name, has_model, zoned)
+                zoned += [(values, coding)] if isinstance(coding, Times) and coding.zone else []
+            else:
+                coding = coding_of_array(values, name, has_model)
         except Unlearnable as reason:
             if has_model or name in form.conditions:
                 raise

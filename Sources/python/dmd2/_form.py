@@ -11,7 +11,7 @@ from typing import Literal
 import numpy as np
 
 from ._arrays import plain
-from ._codings import CODINGS, Coding, Numbers, Plain
+from ._codings import CODINGS, Classes, Coding, Numbers, Plain
 from ._folder import read_json
 from ._messages import BAD_DATA, Error, listed, warn
 from ._nests import entries
@@ -46,6 +46,15 @@ class Form:
         stored = read_json(path)
         fields = [Field(own["name"], own["label"], CODINGS[own["kind"]](**own["coding"])) for own in stored["fields"]]
         return cls(**stored | {"fields": fields})
+
+    def as_learnt(self, transform: Path) -> Form:
+        """The same form with only the classes that the run with this transform has learnt."""
+        codings = {own.name: own.coding for own in self.fields if isinstance(own.coding, Classes)}
+        learnt = read_json(transform).get("fields", {}) if codings and transform.exists() else {}
+        for own in [*learnt.get("values", []), *learnt.get("conditions", [])]:
+            if own["name"] in codings:
+                codings[own["name"]].keep_only(own.get("words", []))
+        return self
 
     def samples(self, arrays: Mapping[str, Array]) -> Data:
         """What `dmd2 sample` wrote, in this form. A form without fields is that of a file."""

@@ -11,7 +11,7 @@ from ._call import Call, Signature
 from ._earlier import earlier_keys, earlier_source
 from ._examples import Examples, column_labels, read_examples
 from ._export import TRIAL_COUNT, call_for, frozen_parameters, write_checked, write_features
-from ._folder import Folder, stored_input
+from ._folder import Folder, recorded, stored_input
 from ._form import by_name
 from ._graph import Graph
 from ._guidance import Unconditional
@@ -115,7 +115,10 @@ class Inputs:
         masks = [str(stated[key]) for key in ("data.mask", "data.known") if key in stated]
         with shown("storing the data" if self.model is None else "checking and exporting the model", self.progress, 1):
             examples = self._examples(data, masks)
-            values = examples.value_names if examples.form.container == "dictionary" else []
+            # To name a column is to ask for it, even if it identifies people.
+            values = (
+                examples.value_names if any(examples.sizes.values()) and examples.form.container == "dictionary" else []
+            )
             keys: Keys = {"data.values": values, "data.conditions": examples.form.conditions}
             if not self._draws_data:
                 keys["data.source"] = _stored_data(folder, examples)
@@ -213,6 +216,9 @@ def _digest(*files: Path) -> str:
 
 
 def _stored_data(folder: Folder, examples: Examples) -> Path:
+    is_earlier = folder.continues and recorded(folder.run, "run.defaults") == "6"
+    if is_earlier and (kept := stored_input(folder.run, "data")) and examples.are_stored_in(kept):
+        return kept / "data.npz"
     with folder.draft() as draft:
         examples.form.write(draft / "form.json")
         digest = _digest(draft / "form.json", save(examples.arrays, draft / "data.npz"))

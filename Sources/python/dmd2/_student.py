@@ -178,7 +178,7 @@ class Student:
     def _form(self) -> Form:
         if stored := stored_input(self.run, "data"):
             if (stored / "form.json").exists():
-                return Form.read(stored / "form.json")
+                return Form.read(stored / "form.json").as_learnt(self.run / "latents/transform.json")
             warn(f"{stored / 'form.json'} is gone, so samples lack the data's types; keep it beside the run")
         if (source := earlier_source(self.run)) and source.suffix == ".csv" and source.exists():
             return Form("frame")

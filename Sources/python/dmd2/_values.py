@@ -3,6 +3,7 @@
 import datetime
 import decimal
 import enum
+import importlib
 import uuid
 
 import numpy as np
@@ -30,6 +31,14 @@ def to_json(value: Data) -> Data:
             return [kind, value.ordinal, value.freqstr]
         case "Interval":
             return [kind, to_json(value.left), to_json(value.right), value.closed]
+        case "tzutc" | "tzlocal":
+            return [kind]
+        case "tzfile":
+            return [kind, value._filename.rpartition("zoneinfo/")[2]]
+        case "tzoffset" | "timezone" | "_FixedOffset":
+            return [kind, value.utcoffset(None).total_seconds()]
+    if isinstance(value, datetime.tzinfo):
+        return str(value)
     warn(f"values of the type {kind} cannot be kept, so samples have their texts")
     return str(value)
 
@@ -49,6 +58,11 @@ def from_json(stored: Data) -> Data:
             return decimal.Decimal(*parts)
         case "UUID":
             return uuid.UUID(*parts)
+        case "timezone" | "_FixedOffset":
+            return datetime.timezone(datetime.timedelta(seconds=parts[0]))
+        case "tzutc" | "tzlocal" | "tzfile" | "tzoffset":
+            make = getattr(importlib.import_module("dateutil.tz"), "gettz" if kind == "tzfile" else kind)
+            return make(*[None] * (kind == "tzoffset"), *parts)
     import pandas
 
     if kind == "Period":
