@@ -71,6 +71,26 @@ extension ProgramTests {
             #expect(onTeacher.exitCode == 2 && onTeacher.errors.contains("teacher.weights"), "\(onTeacher)")
         }
 
+        @Test("A run refuses to lose a teacher's adapters unasked, and its student keeps its text encoders")
+        func wholeTeacher() async throws {
+            let sandbox = try Sandbox()
+            try AtomicFile.copy(Self.model("sd3"), to: sandbox.path("teacher"))
+            try StoredTensors.change(sandbox.path("teacher/text_encoder/model.safetensors")) {
+                $0.tensors["a.q_proj.lora_A.default.weight"] = ("F32", [1], [0, 0, 0, 0])
+            }
+            try sandbox.write("a fox\n", to: "prompts.txt")
+            let run =
+                Self.run("sd3", "teacher.weights=teacher", "data.source=prompts.txt", "distil.ganWeight=0")
+                + ["--until", "distil"]
+            let refused = try await sandbox.run("dmd2", run)
+            #expect(refused.exitCode == 78 && refused.errors.contains("teacher.ignoresAdapters"), "\(refused)")
+            let told = try await sandbox.run("dmd2", run + ["--set", "teacher.ignoresAdapters=true"])
+            #expect(told.exitCode == 0, "\(told)")
+            try FileManager.default.removeItem(atPath: sandbox.path("teacher/text_encoder_3"))
+            let sample = try await sandbox.run("dmd2", ["sample", "run", "--prompt", "a"])
+            #expect(sample.exitCode == 73 && sample.errors.contains("other text encoders"), "\(sample)")
+        }
+
         @Test(
             "A student of prompts alone draws from its run and from its exported folder",
             arguments: ["sd3", "pixart", "dit"])

@@ -1,3 +1,4 @@
+import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -27,9 +28,7 @@ package struct PipelineKind: PictureKind {
         let texts = BatchFiles(
             folder: RunFolderLayout(configuration.run.folder).texts,
             origin: [
-                "text_encoder.sha256": try RunCache(configuration).sha256(of: "text encoders", at: model.path) {
-                    try model.files.sha256(of: model.pipeline.textEncoders.folders)
-                },
+                ModelFolder.encodersKey: try model.encodersSHA256(for: configuration),
                 "captions.sha256": source.captionsSHA256,
             ], batch: batch, count: source.count + 1)
         let prompts = [""] + source.captions
@@ -60,6 +59,24 @@ package struct PipelineKind: PictureKind {
 }
 
 extension ModelFolder {
+    fileprivate static let encodersKey = "text_encoder.sha256"
+
+    fileprivate func encodersSHA256(for run: RunConfiguration) throws -> String {
+        try RunCache(run).sha256(of: "text encoders", at: path) { try files.sha256(of: pipeline.textEncoders.folders) }
+    }
+
+    /// Throws if the captions of a run were encoded by other text encoders than the folder has now.
+    func checkTextEncoders(of run: RunConfiguration) throws {
+        let texts = BatchFiles(folder: RunFolderLayout(run.run.folder).texts, origin: [:], batch: 1, count: 1)
+        guard let used = (try? SafetensorsFile(path: texts.path(0)))?.metadata[Self.encodersKey],
+            used != (try encodersSHA256(for: run))
+        else { return }
+        throw CommandFailure(
+            .runFolderUnusable,
+            "\(path) has other text encoders than the student of \(run.run.folder) was trained with; restore the folder as it was, "
+                + "with or without text_encoder_3")
+    }
+
     /// Returns the denoiser's input for each prompt, `[N, 1, 1, K]`: the states of its tokens, and then the pooled state.
     fileprivate func states(of prompts: [String]) throws(ModelFolderError) -> Tensor {
         let texts = try pipeline.textEncoders.states(of: prompts, precision: .float32)

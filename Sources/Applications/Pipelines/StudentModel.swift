@@ -10,7 +10,7 @@ import Foundation
 extension WeightsExport {
     /// The teacher's model with this student in place of its denoiser. `configuration` is that of the run.
     ///
-    /// Throws: if the teacher's folder is missing, or has other weights than when the run began.
+    /// Throws: if the teacher's folder is missing, or has other weights or text encoders than the run had.
     package func model(_ configuration: RunConfiguration) throws -> ModelFolder {
         precondition(role == .student, "WeightsExport.model: \(role)")
         let (network, sigmas) = (configuration.network, configuration.distil.studentSigmas)
@@ -19,6 +19,7 @@ extension WeightsExport {
         else {
             preconditionFailure("WeightsExport.model: the configuration allows no student of \(sigmas)")
         }
+        try teacher.checkTextEncoders(of: configuration)
         let critic = CriticNetwork(Denoiser(network), configuration.distil)
         let layout = critic.studentLayout
         try checkHolds(layout)
