@@ -50,7 +50,8 @@ public struct Teacher: Sendable {
         decoder = try description.autoencoder.map(PictureDecoder.init)
     }
 
-    /// Makes one image for each label with the sampler of Karras et al. 2022 (Heun's method).
+    /// Makes one image for each label with the sampler of Karras et al. 2022 (Heun's method). A `UNet2DModel` whose
+    /// schedule ends in nearly pure noise gets DPM-Solver++, with as many calls.
     ///
     /// `guidance` above 1 follows the label more strictly; it needs a teacher that was also trained without labels.
     /// After each batch, `progress` gets the number of images so far.
@@ -92,8 +93,14 @@ public struct Teacher: Sendable {
     ) throws(DMDError) -> Images {
         guard steps >= 2 else { throw .argument("\(steps) steps are too few; a sampler needs at least 2") }
         guard guidance.isFinite else { throw .argument("guidance is \(guidance); it must be a number") }
-        var sampler = HeunSampler(steps: steps, guidance: guidance)
-        sampler.isWanted = isWanted
+        var heun = HeunSampler(steps: steps, guidance: guidance)
+        heun.isWanted = isWanted
+        // The last levels of a cosine schedule or a flow are in the thousands. From there, 18 steps of Heun's method make
+        // pictures up to 70% too wide. The solver's levels are those of DDPM, from 157 down to 0.01.
+        let endsFarUp =
+            network.configuration.unet2D != nil && network.configuration.noiseSchedule.range.upperBound > 200
+        let sampler: any TeacherSampler =
+            endsFarUp ? DPMSolverSampler(steps: 2 * steps - 1, guidance: guidance, logSigma: (0.6, 1.486)) : heun
         return try Threads.compute {
             let denoiser = network.denoiser
             return makeImages(network, condition, seed: seed, first: firstImage, decoder, progress: progress) {
