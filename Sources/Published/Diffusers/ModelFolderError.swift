@@ -38,8 +38,8 @@ package enum ModelFolderError: Error, Sendable, Equatable, CustomStringConvertib
             "\(path) is not the folder of a model, as it has no model_index.json; correct the path"
         case .notInCache(let name, let revision, let cache):
             "\(name)\(revision.map { "@" + $0 } ?? ""): there is no such file or folder, and no such model in Hugging "
-                + "Face's cache \(cache); correct the path or HF_HUB_CACHE, or run: hf download \(name)"
-                + (revision.map { " --revision " + $0 } ?? "")
+                + "Face's cache \(cache); correct the path or HF_HUB_CACHE, or run: hf download \(name.forShell)"
+                + (revision.map { " --revision " + $0.forShell } ?? "")
         case .noClass(let path, let prompt, let cure):
             "\(path) draws classes, and \(prompt.debugDescription) does not name one; write \(cure)"
         case .missing(let path):
