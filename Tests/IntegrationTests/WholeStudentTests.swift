@@ -73,6 +73,9 @@ extension ProgramTests {
             }
             try AtomicFile.remove(sandbox.path("run/latents/calibrations"))
             try await expect(Self.export + ["s.onnx"], code: 65, saying: "the student's calibration")
+            try await expect(["checkpoint", "verify", "run"], code: 0, saying: "verified")
+            try AtomicFile.remove(sandbox.path("run/latents/transform.json"))
+            try await expect(["checkpoint", "verify", "run"], code: 65, saying: "transform.json is missing")
         }
 
         @Test(

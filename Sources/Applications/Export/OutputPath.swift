@@ -27,6 +27,13 @@ package struct OutputPath {
                 .runFolderUnusable, "\(path) is a \(isFolder ? "file" : "folder"); choose another name")
         }
         try checkReplacesNone(of: inputs)
+        for slash in plain.indices where plain[slash] == "/" {
+            let run = RunFolderLayout(String(plain[..<slash]))
+            guard DurableFolder.isFile(run.configuration), RunFolderLayout.owns(String(plain[slash...])) else {
+                continue
+            }
+            throw CommandFailure(.usage, "\(path) belongs to the run in \(run.path); choose another name")
+        }
     }
 
     /// An input may be a folder. Then all its files count, unless it is that of a run, where people keep results too.

@@ -1,5 +1,7 @@
 import DMDDiffusion
+import DMDFiles
 import DMDModels
+import DMDRuns
 import DMDTensors
 package import DMDTraining
 import DMDTransforms
@@ -24,6 +26,9 @@ package struct RunSampler {
 
     /// The teacher in the file of `teacher.weights`.
     package init(givenTeacherOf configuration: RunConfiguration) throws {
+        // The teacher's samples need the same parts as those of its student.
+        let students = RunFolderLayout(configuration.run.folder).checkpoints(of: ExportedRole.student.stage)
+        try students.newestCommitted(below: nil, settingAside: false).found.map(configuration.checkParts)
         let denoiser = Denoiser(configuration.network)
         let weights = NetworkWeights(denoiser.layout)
         let sha256 = try configuration.readTeacherFile(into: weights)

@@ -51,3 +51,16 @@ package struct StudentParts: Sendable {
                 + (isMadeAgain ? ", or remove it and continue the run, which makes it again from the data" : ""))
     }
 }
+
+extension RunFolder {
+    /// Throws if `run.yaml` is cut short, or if a file has changed whose bytes decide the samples of the newest student.
+    package func checkPartsOfStudent() throws {
+        guard
+            let newest = try layout.checkpoints(of: RunStage.distil.rawValue).newestCommitted(
+                below: nil, settingAside: false
+            ).found
+        else { return }
+        _ = try RunSettings.loadRecorded(inRunFolder: path)
+        try StudentParts(layout).check(against: newest)
+    }
+}

@@ -54,7 +54,7 @@ struct CheckpointCommand: ParsableCommand {
             guard !checkpoints.isEmpty else { throw folder.noCheckpoint }
             try format.show(checkpoints, text: \.text)
             let damaged = checkpoints.count { !$0.sound }
-            guard damaged > 0 else { return }
+            guard damaged > 0 else { return try folder.checkPartsOfStudent() }
             let sound = Set(checkpoints.filter(\.sound).map(\.stage))
             let lost = Set(checkpoints.map(\.stage)).subtracting(sound).sorted()
             let end =
