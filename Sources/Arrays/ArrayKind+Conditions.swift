@@ -57,12 +57,9 @@ extension ArrayKind {
         let transform = try transform() ?? savedTransform()
         let wanted = fields(of: transform).conditions
         var opened = try Self.conditionArrays(wanted, in: path)
-        if let masked = opened.valueFields.first(where: { $0.mask != nil }) {
-            throw DatasetError.unusable(
-                source: path, problem: "\(masked.name.onOneLine) has missing values; put numbers in their place")
-        }
         // Known values may be missing in the holes of their mask. The transform refuses all other gaps by name.
-        opened.allowsGaps = true
+        opened.unmaskValues()
+        opened.allowsGaps = transform.holeFlags != nil
         let (arrays, found) = (opened, opened.valueFields)
         let expected = found.count == wanted.count ? wanted : [Field(name: "conditions", sizes: [wanted.width])]
         func misfit(_ sizes: [Int], _ own: Field) -> Bool {
