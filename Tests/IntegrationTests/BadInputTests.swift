@@ -1,4 +1,5 @@
 import DMDCoordination
+import DMDFiles
 import DMDRuns
 import DMDTestSupport
 import Foundation
@@ -221,7 +222,7 @@ extension ProgramTests {
             let other = sandbox.path("other")
             let settings = ["--stop-after", "1", "--set", "network.channels=32", "--set", "run.folder=\(other)"]
             #expect(try await sandbox.runWorkers(ranks: 1, settings).exitCode == 0)
-            try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
+            _ = try RunLock(path: RunFolderLayout(sandbox.runFolder).lock)
             try FileManager.default.moveItem(
                 atPath: other + "/checkpoints", toPath: sandbox.runFolder + "/checkpoints")
 
@@ -242,7 +243,7 @@ extension ProgramTests {
                 ranks: 2,
                 settings + ["--until", "pairs", "--set", "teacher.steps=1", "--set", "run.folder=\(other)"])
             #expect(made.exitCode == 0, "\(made)")
-            try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
+            _ = try RunLock(path: RunFolderLayout(sandbox.runFolder).lock)
             try FileManager.default.moveItem(atPath: other + "/pairs", toPath: sandbox.runFolder + "/pairs")
 
             let outcome = try await sandbox.run("dmd2", ["pairs", sandbox.configuration] + settings)

@@ -80,7 +80,7 @@ import Testing
     func fresh() throws {
         let checkpoints = "\(run.folder)/checkpoints"
         _ = try run.owned()
-        try FileManager.default.createDirectory(atPath: checkpoints, withIntermediateDirectories: true)
+        try FileManager.default.createDirectory(atPath: checkpoints + "/teacher", withIntermediateDirectories: true)
         var other = run.configuration()
         other.run.seed = 99
         _ = try OwnedRunFolder(configuration: other, fresh: true)
