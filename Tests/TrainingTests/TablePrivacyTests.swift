@@ -3,6 +3,7 @@ import DMDDatasets
 import DMDFiles
 import DMDTestSupport
 import DMDTraining
+import DMDTransforms
 import Foundation
 import Testing
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDApplications
 import DMDCoordination
 import DMDDatasets
 import DMDFiles

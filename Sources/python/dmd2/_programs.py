@@ -44,7 +44,8 @@ ROUTINE = re.compile(
     )
 )
 BAD_ENDING = re.compile(
-    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy|is judged worse)).*", re.MULTILINE
+    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy|is judged worse)).*",
+    re.MULTILINE,
 )
 # The command's cures, as a caller in Python follows them.
 CURES = {

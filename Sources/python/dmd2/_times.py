@@ -32,7 +32,7 @@ class Times:
 
     @classmethod
     def of(cls, column: Data, kind: str, name: str, others: Sequence[tuple[Data, Times]]) -> Times:
-        """If one of the `others`, which have zones, is always before or after it, both get one clock, on which that still holds."""
+        """It shares the clock of any of the `others` that is always before or after it, so that this still holds."""
         import pandas
 
         own = without_arrow(column).dropna()
@@ -72,7 +72,7 @@ class Times:
             return (times.dt.tz_localize(None) if getattr(times.dtype, "tz", None) else times).to_numpy()
         times = (times if times.dt.tz else _in_zone(times, zone)).dt.tz_convert(clock)
         wall = times.dt.tz_localize(None)
-        # When summer time ends, an hour comes twice. The second one counts as its end, so that the clock never goes back.
+        # An hour comes twice when summer time ends. The second counts as its end, so that the clock never goes back.
         again = (_in_zone(wall, clock) < times) & (self.kind is not None)
         return wall.mask(again, wall[again].dt.floor("h") + np.timedelta64(1, "h")).to_numpy()
 
