@@ -97,8 +97,7 @@ struct TextGuessTests {
     @Test(
         "Codes and classes that look like numbers keep their spelling, with a note",
         arguments: [
-            ["02116", "00501", "10001"], ["3+", "0", "1", "2"], ["1.1", "1.10", "1.2"], ["20210314", "20211201"],
-            ["none", "missing"],
+            ["02116", "00501", "10001"], ["3+", "0", "1", "2"], ["1.1", "1.10", "1.2"], ["none", "missing"],
         ])
     func classes(words: [String]) throws {
         for other in [x, ["a", "b", "c", "d", "e"]] {
@@ -132,12 +131,44 @@ struct TextGuessTests {
         #expect(numbers.dropLast().map(form.text) == cells)
     }
 
-    @Test("A date that cannot be is no date, a doubt about day and month is said, and earlier runs leave dates out")
+    @Test("A date that cannot be is refused, a doubt about day and month is said, and earlier runs leave dates out")
     func doubtfulTimes() throws {
         let days = (0..<60).map { "\($0 % 12 + 1)/\($0 / 12 + 1)/2020" }
         #expect(try Table("day,x", [days, x]).doubts.contains("3 February is taken to be 2/3/1970"))
-        #expect(try Table("day,x", [days.dropLast() + ["30/30/2020"], x]).names == ["x"])
+        #expect { try Table("day,x", [days.dropLast() + ["30/30/2020"], x]) } throws: {
+            "\($0)".contains("line 61 cannot be used: `30/30/2020` is no time")
+        }
+        #expect { try Table("a,b", [days, days]) } throws: { "\($0)".contains("set data.dateOrder to dmy or mdy") }
+        #expect(try Table("a,b", [days, days]) { $0.dateOrder = .dmy }.rows[1] == [18_263 * 86_400, 18_263 * 86_400])
         #expect(try Table("day,x", [days, x]) { $0.keepsEarlierGuesses = true }.names == ["x"])
+    }
+
+    @Test("Digits are dates if they begin with the century, and otherwise need a key")
+    func datesOfDigits() throws {
+        let days = (0..<60).map { "0\($0 % 9 + 1)\(13 + $0 % 14)" }
+        #expect(try Table("day,x", [days.map { "1996" + $0 }, x]).rows[0][0] == 9508 * 86_400)
+        let short = days.map { "96" + $0 }
+        #expect { try Table("day,x", [short, x]) } throws: { "\($0)".contains("set data.dateOrder") }
+        #expect(try Table("day,x", [short, x]) { $0.dateOrder = .ymd }.rows[0][0] == 9508 * 86_400)
+        #expect(try Table("day,x", [short, x]) { $0.numeric = ["day"] }.rows[0][0] == 960_113)
+    }
+
+    @Test("Times with several offsets keep their clocks, and get a column for the offset")
+    func offsets() throws {
+        let logins = (0..<60).map { "2024-03-01T09:\(10 + $0 % 50):00" + ($0 % 2 == 0 ? "+09:00" : "-05:00") }
+        let table = try Table("login,x", [logins, x])
+        #expect(table.names == ["login", "login (UTC offset)", "x"] && table.rows[1][0] - table.rows[0][0] == 60)
+        #expect(table.rows.prefix(2).map { table.fields[1].text($0[1]) } == ["+09:00", "-05:00"])
+    }
+
+    @Test("Files whose lines of units disagree are refused")
+    func unitsOfFiles() throws {
+        let files = ["MeV", "GeV"].map { (["energy,x", "\($0),mm"] + zip(x, y).map { "\($0),\($1)" }) }
+        let folder = try DataFolder(["a.csv": files[0], "b.csv": files[1]].mapValues { $0.joined(separator: "\n") })
+        defer { withExtendedLifetime(folder) {} }
+        #expect { try ArrayData(path: folder.path + "/*.csv", values: [], conditions: []) } throws: {
+            "\($0)".contains("its unit is GeV")
+        }
     }
 
     @Test("Hundreds of words are classes if they are repeated, and otherwise left out")

@@ -9,6 +9,8 @@ struct TextLayout: Sendable {
     private(set) var rivalSeparator: UInt8?
     /// The name of each column as the file has it, which can be empty; nil if no line names them.
     private(set) var names: [String]?
+    /// The unit of each column, if a line below the names has them.
+    private(set) var units: [String]?
     /// The line with the names; nil if there is no single one.
     private(set) var headerLine: Int?
     /// True if that line has numbers wherever the rows have.
@@ -120,6 +122,7 @@ struct TextLayout: Sendable {
         columnCount = names?.count ?? sample.columnCount
         numberShare = columnCount == sample.columnCount ? sample.numberShare : 0
         start = rows.first?.place ?? Self.end
+        units = records[..<begin].last.flatMap { $0.place.line != headerLine && sample.isUnits($0) ? $0.cells : nil }
         skippedLines = above.filter { $0 != header?.place.line }
         guard !hints.keepsEarlierGuesses, !rows.isEmpty else { return }
 

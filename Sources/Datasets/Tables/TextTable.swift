@@ -62,9 +62,11 @@ final class TextTable: Sendable {
         let content = try columns[index].content.get()
         if case .words(let words) = content { return words }
         let areWhole = if case .numbers(_, areWhole: true) = content { true } else { false }
+        let unit = layout.units?.dropFirst(columns[index].cell).first?.trimmingCharacters(in: .whitespaces)
         return TextColumn(
             name: "\(path), column \(name.onOneLine)", kind: areWhole ? .int64 : .float64, time: columns[index].time,
-            table: self, sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
+            unit: ["", "-"].contains(unit) ? nil : unit, table: self,
+            sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
     }
 
     // MARK: - Opening
@@ -351,6 +353,7 @@ private struct TextColumn: NumberArray {
     let name: String
     let kind: NumberKind
     let time: TimeForm?
+    let unit: String?
     let table: TextTable
     let sizes: [Int]
     let places: Range<Int>
