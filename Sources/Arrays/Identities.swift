@@ -1,18 +1,18 @@
-import DMDDatasets
+package import DMDDatasets
 import DMDFiles
 import Foundation
 
 /// The columns of a table that name people or single things. It goes by their names, their cells, and what else they determine.
-struct Identities {
+package struct Identities {
     /// What each such column holds, by its place among the values and then the conditions.
-    private(set) var found: [Int: String] = [:]
+    package private(set) var found: [Int: String] = [:]
 
     /// More different values than these are no longer a few kinds of something.
     private static let mostKinds = 10
     /// A value that fewer people have is as good as a name.
     private static let fewestHolders = 5
 
-    init(_ arrays: ArrayData) throws(DatasetError) {
+    package init(_ arrays: ArrayData) throws(DatasetError) {
         let (columns, fields) = (arrays.values + arrays.conditions, arrays.valueFields + arrays.conditionFields)
         let runs = arrays.sampledRuns(mostNumbers: 1 << 19)
         var sample = columns.map { _ in [Double]() }

@@ -1,3 +1,4 @@
+import DMDArrays
 import DMDCoordination
 package import DMDDatasets
 import DMDFiles
@@ -49,7 +50,17 @@ extension DataSurvey {
                     "a run learns where numbers are missing, but refuses infinite ones, and gaps in a condition")
             }
         }
-        self.init(findings: findings + contents.closed + notes)
+        self.init(findings: findings + contents.closed + notes + Self.identities(in: files, hints))
+    }
+
+    /// Empty unless the files are a table that a run takes as it is.
+    private static func identities(in files: [String], _ hints: TableHints) -> [String] {
+        guard let table = try? ArrayData(files: files, values: [], conditions: [], hints: hints), table.form != nil,
+            let found = try? Identities(table).found
+        else { return [] }
+        return found.sorted { $0.key < $1.key }.map { place, kind in
+            "a run leaves out `\(table.valueFields[place].name.onOneLine)` unless data.keep names it: it holds \(kind)"
+        }
     }
 
     private static func sizes(of array: any NumberArray) -> String {
