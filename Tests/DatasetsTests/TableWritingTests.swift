@@ -30,13 +30,13 @@ struct TableWritingTests {
         arguments: ["h5", "nc"])
     func names(ending: String) throws {
         let folder = try DataFolder()
-        let columns = ["price/kg", "price", "price_kg", ".", "/x"].enumerated().map { place, name in
+        let columns = ["price/kg", "price", "price_kg", ".", "x/"].enumerated().map { place, name in
             TableFile.Column(Field(name: name)) { $0.map { _ in Double(place) } }
         }
         let (table, path) = (TableFile(columns, count: 2), folder.path + "/a." + ending)
         try table.write(to: path)
         let names = table.names(in: path).map(\.written)
-        #expect(names == ["price_kg_", "price", "price_kg", "_", "_x"])
+        #expect(names == ["price_kg_", "price", "price_kg", "_", "x_"])
         #expect(try names.flatMap { try ArrayFile.open(path, array: $0).examples(0..<1) } == [0, 1, 2, 3, 4])
     }
 

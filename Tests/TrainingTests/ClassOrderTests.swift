@@ -65,13 +65,14 @@ struct ClassOrderTests {
     @Test("A run without a record keeps the order of the version that began it")
     func unrecorded() throws {
         try write(["dog": 0, "dog house": 255])
+        _ = try learnt()
         for order in [["dog", "dog house"], ["dog house", "dog"]] {
+            try FileManager.default.removeItem(atPath: run.layout.latents)
             try Data(JSONEncoder().encode(order)).write(to: URL(filePath: record))
             let begun = try learnt()
             try FileManager.default.removeItem(atPath: record)
             #expect(try learnt() == begun)
             #expect(try JSONDecoder().decode([String].self, from: Data(contentsOf: URL(filePath: record))) == order)
-            try FileManager.default.removeItem(atPath: run.layout.latents)
         }
     }
 }

@@ -203,8 +203,9 @@ struct TableRunTests {
             #expect(map.map(\.isNaN) == (0..<224).map { $0 % 16 < 2 })
         }
         #expect(
-            ["data", "teacher", "student"].allSatisfy { FileManager.default.fileExists(atPath: run.layout.samples($0)) }
-        )
+            ["data", "teacher", "student"].filter { DurableFolder.isFile(run.layout.samples($0)) } == [
+                "teacher", "student",
+            ])
     }
 
     @Test("A table goes from its file to a file of samples with the same columns, each with its nature")

@@ -65,8 +65,11 @@ package struct TableFile {
             case "npy", "npz": { $0.isEmpty ? "_" : $0.onOneLine }
             case "nc": Self.netCDFName
             default:
-                { [isStructured = form?.container == .hdf5(isStructured: true)] name in
-                    ["", "."].contains(name) ? "_" : name.onOneLine.replacing("/", with: isStructured ? "/" : "_")
+                { [form] name in
+                    // Arrays that are no columns go back to the groups that they came from.
+                    let isPath = form == nil && !own.contains { name.hasPrefix($0 + "/") } && !name.hasSuffix("/")
+                    let slash = isPath || form?.container == .hdf5(isStructured: true) ? "/" : "_"
+                    return ["", "."].contains(name) ? "_" : name.onOneLine.replacing("/", with: slash)
                 }
             }
         var (taken, written) = (Set<String>(), own.map(allowed))
