@@ -11,6 +11,7 @@ run:
 data:
   source: events.csv          # or .tsv, .csv.gz, .npy, .npz, .h5; a * in the path stands for any characters
   conditions: []              # the columns that are given, such as [energy, particle]
+  transform: table            # keeps gaps, classes and what always holds between columns, and hides single rows
   whitening: 1
 
 network:

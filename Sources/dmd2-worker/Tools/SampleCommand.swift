@@ -192,6 +192,9 @@ struct SampleCommand: ParsableCommand {
             }
             // This check gives each kind of fault its own exit code.
             try folder.checkFiles()
+            if let doubt = folder.doubtAboutAdapters {
+                throw CommandFailure(.badData, "\(doubt.fact); \(doubt.advice)")
+            }
             return try draw(StableDiffusion(folder), folder.path)
         case .weights, nil: break
         }
