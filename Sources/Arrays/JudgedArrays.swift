@@ -78,6 +78,11 @@ struct JudgedArrays: JudgedData {
         try observer.example((values, conditions[place]), number: place, of: origin)
     }
 
+    /// A right sample for the numbers of a training example, such as its coarse map, lies next to it without being a copy.
+    var searchableCount: Int {
+        fields.conditions.allSatisfy { $0.words != nil } ? indices.count : certifyingPlaces.count
+    }
+
     /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
     /// does not look near.
     private var searchesValues: Bool { kind.configuration.data.whitening > 0 || transform.table != nil }

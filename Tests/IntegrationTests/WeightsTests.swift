@@ -49,7 +49,7 @@ extension ProgramTests {
             var weights: [[String]] = []
             for (sandbox, ranks) in [(first, 1), (second, 3)] {
                 try? FileManager.default.removeItem(atPath: sandbox.runFolder)
-                try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
+                _ = try await sandbox.runWorkers(ranks: 1, arguments(sandbox) + ["--until", "prepare"])
                 try lean.write(toFile: "\(sandbox.runFolder)/kernels.json", atomically: true, encoding: .utf8)
                 weights.append(try await sandbox.runWorkers(ranks: ranks, arguments(sandbox)).weights)
             }

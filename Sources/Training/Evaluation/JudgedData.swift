@@ -15,6 +15,8 @@ package protocol JudgedData {
     var certifyingPlaces: [Int] { get }
     /// The indices among which copies are sought, and others, which show how near an example comes to them by chance.
     var originals: (searched: [Int], others: [Int]) { get }
+    /// The samples of so many first places may be searched for copies. By default all.
+    var searchableCount: Int { get }
 
     /// The sample of each place that the teacher's owner has drawn, in the networks' numbers. By default nil, and the run draws them.
     var givenSamples: Tensor? { get }
@@ -36,6 +38,7 @@ package protocol JudgedData {
 
 extension JudgedData {
     package var givenSamples: Tensor? { nil }
+    package var searchableCount: Int { indices.count }
 }
 
 extension GridLayout {

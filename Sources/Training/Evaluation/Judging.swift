@@ -141,8 +141,8 @@ package final class Judging {
     /// Looks for training examples among up to 1,000 samples of each generator. Nil if the data have a single example.
     package func copies() throws -> (teacher: Copies, student: Copies)? {
         let (width, (searched, others)) = (stage.images.source.elementCount, data.originals)
-        let count = JudgingPlan.searchedCount(of: real.count, width: width)
-        guard !searched.isEmpty, !others.isEmpty else { return nil }
+        let count = JudgingPlan.searchedCount(of: data.searchableCount, width: width)
+        guard !searched.isEmpty, !others.isEmpty, count > 0 else { return nil }
         let drawn = try stage.rows(of: drawings, count: count, width: width)
         let samples = [drawn.teacher, drawn.student].map { Tensor($0, Shape(count, width)) }
         // A network that has learnt more examples than these has no room to remember them.
