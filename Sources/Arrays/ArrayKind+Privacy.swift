@@ -22,16 +22,19 @@ extension ArrayKind {
         let names = data.values.names + data.keep + data.table.categorical + data.table.numeric
         let named = Set(names + names.map { String($0.split(separator: "/").last ?? "") })
         func isNamed(_ place: Int) -> Bool { place >= arrays.values.count || named.contains(fields[place].name) }
-        var reasons: [Int: String] = [:]
+        var (reasons, people): ([Int: String], Int?) = ([:], nil)
         if configuration.run.defaults > 6, arrays.form != nil, !arrays.values.indices.allSatisfy(isNamed) {
-            reasons = try Identities(arrays).found.filter { !isNamed($0.key) }.mapValues {
+            let identities = try Identities(arrays)
+            people = identities.people.flatMap { isNamed($0) ? nil : $0 }
+            reasons = identities.found.filter { !isNamed($0.key) }.mapValues {
                 "it holds \($0), which samples and exports would give away; to learn it, name it in data.keep"
             }
         }
-        for (place, share) in try arrays.joinRareClasses(fewestRows: data.fewestRows, except: Set(reasons.keys))
+        for (place, share) in try arrays.joinRareClasses(
+            fewestRows: data.fewestRows, people: people, except: Set(reasons.keys))
         where share > 0.5 {
             let problem =
-                "most of its rows have classes of fewer than \(data.fewestRows) rows, which a student would give away; "
+                "most of its rows have classes of fewer than \(data.fewestRows) \(people == nil ? "rows" : "people"), which a student would give away; "
                 + "to learn these, set data.fewestRows to 1"
             if isNamed(place) {
                 throw .badArray(name: (arrays.values + arrays.conditions)[place].name, problem: problem)

@@ -7,6 +7,9 @@ package struct Identities {
     /// What each such column holds, by its place among the values and then the conditions.
     package private(set) var found: [Int: String] = [:]
 
+    /// The place of the column that tells the most people apart; nil if none has more than a few.
+    let people: Int?
+
     /// More different values than these are no longer a few kinds of something.
     private static let mostKinds = 10
     /// A value that fewer people have is as good as a name.
@@ -27,9 +30,20 @@ package struct Identities {
             found[place] = kind
             if isPersonal { people.append(place) }
         }
+        // Whatever has one date of birth is a person.
+        let births = fields.indices.filter { fields[$0].width == 1 && Heading(fields[$0].name).isBirthDate }
+        for place in fields.indices where found[place] == nil && fields[place].width == 1 {
+            guard births.contains(where: { $0 != place && Self.singlesOut(sample[$0], among: sample[place]) }) else {
+                continue
+            }
+            found[place] = "values that each belong to one date of birth"
+            people.append(place)
+        }
+        let counts = people.map { (place: $0, count: Set(sample[$0].filter { !$0.isNaN }).count) }
+        self.people = counts.filter { $0.count > 2 * Self.mostKinds }.max { $0.count < $1.count }?.place
         for place in fields.indices where found[place] == nil && fields[place].width == 1 {
             found[place] = people.first { Self.singlesOut(sample[place], among: sample[$0]) }
-                .map { "values that each belong to few of those in \(fields[$0].name.onOneLine)" }
+                .map { "values that single out the people in `\(fields[$0].name.onOneLine)`" }
         }
     }
 
@@ -44,7 +58,7 @@ package struct Identities {
             Double(some.count(where: holds)) / Double(max(1, some.count))
         }
         if share(isEmailAddress) > 0.2 { return ("e-mail addresses", true) }
-        if cells != nil, count > 2, heading.isName { return ("names", true) }
+        if cells != nil, count > 2, heading.isName || share(hasTitle) > 0.5 { return ("names", true) }
         if heading.isPhone, count > 2, numbers.count(where: { $0 >= 1e4 }) > 2 || share(isLongCode) > 0.2 {
             return ("phone numbers", true)
         }
@@ -58,7 +72,12 @@ package struct Identities {
         if !isDate && share(isLongCode) > 0.5 || 2 * count <= sample.count && areLongCodes(numbers, field.kind) {
             return ("long codes, such as phone numbers", true)
         }
-        return heading.isKey && 20 * count > sample.count ? ("identifiers", false) : nil
+        let isKey = heading.isKey && 20 * count > sample.count || heading.isNumbering && 2 * count > sample.count
+        return isKey ? ("identifiers", false) : nil
+    }
+
+    private static func hasTitle(_ cell: String) -> Bool {
+        cell.starts(with: /(Dr|Prof|Mrs?|Ms|Herr|Frau|Mme|Sra?)\.? +\p{Lu}/)
     }
 
     private static func isEmailAddress(_ cell: String) -> Bool {
@@ -121,6 +140,7 @@ private struct Heading {
         """
         person customer client patient employee user member buyer seller owner holder driver passenger student teacher doctor
         physician author guest applicant contact manager agent participant respondent donor recipient sender player
+        subject attending nurse clinician assignee
         kunde kunden mitarbeiter cliente paciente
         """)
     private static let names = set(
@@ -130,7 +150,10 @@ private struct Heading {
         "phone telephone tel mobile cellphone fax telefon telefono teléfono téléphone handy")
     private static let personal = set(
         "ssn socialsecurity iban passport account creditcard card license licence licenseplate vin ip mac address adresse street "
-            + "password useragent")
+            + "password useragent mrn nhs")
+    /// What people do to a record, as in `approved_by`.
+    private static let deeds = set(
+        "approved created modified updated reviewed signed entered submitted reported handled checked seen")
 
     private static func set(_ words: String) -> Set<String> { Set(Self(words).words) }
 
@@ -152,8 +175,9 @@ private struct Heading {
     var isName: Bool {
         let owner = stem.hasSuffix("name") ? String(stem.dropLast(4)) : ""
         return Self.names.contains(stem) || Self.people.contains { owner.hasPrefix($0) || owner.hasSuffix($0) }
-            || Self.partsOfNames.contains { owner.hasSuffix($0) }
+            || Self.partsOfNames.contains { owner.hasSuffix($0) } || Self.deeds.contains { stem.hasSuffix($0 + "by") }
     }
+    var isBirthDate: Bool { stem.contains(/^dob$|^born$|birth(date|day)|dateofbirth|geburtsdatum/) }
     var isPerson: Bool { ends(with: Self.people) }
     var isPhone: Bool { ends(with: Self.phones) }
     var isPersonal: Bool { ends(with: Self.personal) }

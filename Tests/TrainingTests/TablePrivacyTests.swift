@@ -50,7 +50,9 @@ struct TablePrivacyTests {
 
     @Test("Headings and cells each tell people from places and things")
     func signs() throws {
-        for header in ["name", "Last Name", "customerName", "surname", "patient", "KundenID", "street_address"] {
+        for header in [
+            "name", "Last Name", "customerName", "surname", "patient", "KundenID", "street_address", "approved_by",
+        ] {
             #expect(try learnt(header) { "Qx\($0 % 30)" } == [], "\(header)")
         }
         for header in ["origin", "native.country", "product name", "airport_id", "store", "PhoneService"] {
@@ -58,6 +60,9 @@ struct TablePrivacyTests {
         }
         #expect(try learnt("c") { "\(["Anna", "Zyx", "John"][$0 % 3]) Q\($0 % 30)" } == [])
         #expect(try learnt("c") { "+1 (555) 010-\(1000 + $0 % 30)" } == [])
+        #expect(try learnt("c,OrderNo") { "Dr. Qx\($0 % 6),\(700_001 + $0)" } == [])
+        #expect(try learnt("c,DOB,pay") { "\(7 * ($0 % 90)),\(1900 + $0 % 90)-05-17,\(31 * ($0 % 90))" } == [])
+        #expect(try learnt("DOB,c") { "\(1900 + $0 % 90)-05-17,\($0 % 7)" } == ["DOB", "c"])
         #expect(try learnt("ssn,order_id") { "\(Self.scattered($0, digits: 9)),\($0 / 2)" } == [])
         #expect(
             try learnt("t,cell_id,passengers") { "\(1_600_000_001 + $0 % 300 * 7),\($0 % 45),\($0 % 31)" }.count == 3)
@@ -66,6 +71,17 @@ struct TablePrivacyTests {
         #expect { try learnt("name", { $0.data.keep = ["mane"] }) { "Qx\($0 % 30)" } } throws: {
             "\($0)".contains("`mane` is none of the columns")
         }
+    }
+
+    @Test("A class of one person is rare, however many rows it has")
+    func classOfOnePerson() throws {
+        var run = try FileRun()
+        let lines = (0..<1200).map {
+            "Qx\($0 % 60),\($0 % 60 == 7 ? "Huntington" : $0 % 7 < 3 ? "flu" : "cold"),\($0 % 97).5"
+        }
+        try run.write("visits.csv", lines: ["patient,diagnosis,x"] + lines)
+        try run.configure("visits.csv")
+        #expect(try PlainArrayKind(run.configuration).openArrays().valueFields[0].words == ["(rare)", "cold", "flu"])
     }
 
     @Test("Classes of very few rows are one, which leaves the others their relations")

@@ -268,18 +268,21 @@ package struct ArrayData: Sendable {
 // MARK: - Leaving out
 
 extension ArrayData {
-    /// Joins the classes of fewer than `fewestRows` rows in each column, but for some. Returns their shares of the rows. Columns go by
-    /// their places among the values and then the conditions.
-    package mutating func joinRareClasses(fewestRows: Int, except: Set<Int>) throws(DatasetError) -> [Int: Double] {
+    /// Joins the classes of fewer than `fewestRows` rows or people in each column, but for some. Returns their shares of the rows.
+    /// Columns go by their places among the values and then the conditions.
+    package mutating func joinRareClasses(fewestRows: Int, people: Int?, except: Set<Int>) throws(DatasetError) -> [Int:
+        Double]
+    {
         var (all, fields, shares) = (values + conditions, valueFields + conditionFields, [Int: Double]())
         let skipped = except.union(fields.indices.compactMap(fields.zoneColumn))
         for place in all.indices where !skipped.contains(place) {
-            guard let joined = try JoinedClasses(all[place], fewestRows: fewestRows) else { continue }
+            guard let joined = try JoinedClasses(all[place], fewestRows: fewestRows, people: people.map { all[$0] })
+            else { continue }
             (all[place], fields[place], shares[place]) = (joined, Self.field(fields[place].name, joined), joined.share)
             guard joined.share <= 0.5 else { continue }
             origin?.notes.append(
-                "\(fields[place].name.onOneLine): classes of fewer than \(fewestRows) rows (\(joined.joinedCount)) are learnt as "
-                    + "one, \(Field.rareClasses); data.fewestRows decides")
+                "\(fields[place].name.onOneLine): classes of fewer than \(fewestRows) \(people == nil ? "rows" : "people") "
+                    + "(\(joined.joinedCount)) are learnt as one, \(Field.rareClasses); data.fewestRows decides")
         }
         (conditions, conditionFields) = (all.suffix(conditions.count), fields.suffix(conditions.count))
         (values, valueFields) = (all.dropLast(conditions.count), fields.dropLast(conditions.count))

@@ -1,6 +1,6 @@
 import DMDFiles
 
-/// A column of words in which the classes of very few rows are one.
+/// A column of words in which the classes of very few rows or people are one.
 struct JoinedClasses: NumberArray {
     let words: [String]?
     /// How many classes are joined, and their share of the rows.
@@ -9,20 +9,25 @@ struct JoinedClasses: NumberArray {
     /// The new number of each class.
     private let numbers: [Double]
 
-    /// Nil if no class has fewer than `fewestRows` rows. A gap tells nothing, however rare it is.
-    init?(_ array: any NumberArray, fewestRows: Int) throws(DatasetError) {
+    /// Nil if no class has fewer than `fewestRows` rows, of which those of one of the `people` count once. A gap tells nothing, however
+    /// rare it is.
+    init?(_ array: any NumberArray, fewestRows: Int, people: (any NumberArray)?) throws(DatasetError) {
         guard let all = array.words, fewestRows > 1 else { return nil }
-        var sizes = all.map { ["", "(missing)"].contains($0) ? fewestRows : 0 }
-        for batch in (0..<array.count).batches(ofRowsOf: 1) where sizes.contains(where: { $0 < fewestRows }) {
-            for number in try array.examples(batch) { sizes[Int(number)] += 1 }
+        var (sizes, holders) = (all.map { _ in 0 }, all.map { _ in Set<Double>() })
+        var rare = Set(all.indices.filter { !["", "(missing)"].contains(all[$0]) })
+        for batch in (0..<array.count).batches(ofRowsOf: 1) where !rare.isEmpty {
+            let owners = try people?.examples(batch) ?? batch.map(Double.init)
+            for (own, owner) in zip(try array.examples(batch).map { Int($0) }, owners) where rare.contains(own) {
+                sizes[own] += 1
+                if holders[own].insert(owner).inserted, holders[own].count == fewestRows { rare.remove(own) }
+            }
         }
-        let rare = sizes.filter { $0 < fewestRows }
         if rare.isEmpty { return nil }
-        let joined = zip(all, sizes).map { $1 < fewestRows ? Field.rareClasses : $0 }
+        let joined = all.indices.map { rare.contains($0) ? Field.rareClasses : all[$0] }
         let words = Set(joined).sorted()
         let places = Dictionary(uniqueKeysWithValues: words.enumerated().map { ($1, Double($0)) })
         (self.array, self.words, numbers) = (array, words, joined.map { places[$0, default: 0] })
-        (joinedCount, share) = (rare.count, Double(rare.reduce(0, +)) / Double(array.count))
+        (joinedCount, share) = (rare.count, Double(rare.reduce(0) { $0 + sizes[$1] }) / Double(array.count))
     }
 
     var name: String { array.name }

@@ -59,7 +59,7 @@ extension DataSurvey {
             let found = try? Identities(table).found
         else { return [] }
         return found.sorted { $0.key < $1.key }.map { place, kind in
-            "a run leaves out `\(table.valueFields[place].name.onOneLine)` unless data.keep names it: it holds \(kind)"
+            "a run leaves out `\(table.valueFields[place].name.onOneLine)`: it holds \(kind); the run's data.keep decides"
         }
     }
 
