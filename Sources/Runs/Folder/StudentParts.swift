@@ -43,12 +43,15 @@ package struct StudentParts: Sendable {
 
     /// The refusal of a part that is gone or has changed.
     package func failure(of path: String) -> some Error {
-        let state = DurableFolder.isFile(path) ? "is not the file that the networks were trained with" : "is missing"
+        let isThere = DurableFolder.isFile(path)
+        let state = isThere ? "is not the file that the networks were trained with" : "is missing"
         let isMadeAgain = path.hasPrefix(layout.latents + "/") || [layout.network, layout.classes].contains(path)
         return CommandFailure(
             .badData,
             "\(path) \(state), and samples depend on it; restore it from a copy of the run"
-                + (isMadeAgain ? ", or remove it and continue the run, which makes it again from the data" : ""))
+                + (isMadeAgain
+                    ? ", or \(isThere ? "remove it and " : "")continue the run, which makes it again from the data"
+                    : ""))
     }
 }
 

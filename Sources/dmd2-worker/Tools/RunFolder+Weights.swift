@@ -13,6 +13,7 @@ extension RunFolder {
     /// Throws: a `CommandFailure` if the folder is not that of a run.
     func configuration() throws -> RunConfiguration {
         guard FileManager.default.fileExists(atPath: layout.configuration) else {
+            if DurableFolder.isFile(layout.journal) { throw StudentParts(layout).failure(of: layout.configuration) }
             throw CommandFailure(
                 .inputMissing,
                 "\(path) is neither the folder of a run nor of Stable Diffusion; name one of these, or a file of weights"
