@@ -42,7 +42,13 @@ extension ArrayKind {
     package func conditions(typed texts: [String]) throws -> [Double] {
         let transform = try transform() ?? savedTransform()
         let columns = fields(of: transform).conditions.columns
-        var texts = texts
+        let own = fields(of: transform).conditions.withoutZones.columns
+        var texts =
+            texts.count != own.count
+            ? texts
+            : zip(texts, own).flatMap { text, column in
+                column.field.time?.hasOwnZones == true ? [text, TimeForm.zone(of: text)] : [text]
+            }
         for (place, column) in zip(texts.indices, columns) {
             if let words = column.field.words, let own = try numberedClass(texts[place], of: column.field) {
                 texts[place] = words[own]
@@ -55,7 +61,7 @@ extension ArrayKind {
     /// data's axes, or are flat. Without the axis of the examples, they are a single row.
     package func conditions(inFile path: String) throws -> ConditionRows {
         let transform = try transform() ?? savedTransform()
-        let wanted = fields(of: transform).conditions
+        let wanted = fields(of: transform).conditions.withoutZones
         var opened = try Self.conditionArrays(wanted, in: path)
         // Known values may be missing in the holes of their mask. The transform refuses all other gaps by name.
         opened.unmaskValues()
@@ -90,6 +96,13 @@ extension ArrayKind {
     /// The conditions for rows of a file with these fields.
     private func conditions(_ given: [[Double]], of found: [Field], _ transform: ArrayTransform) throws -> [[Double]] {
         let wanted = fields(of: transform).conditions
+        var (given, found) = (given, found)
+        for zone in wanted.indices.compactMap(wanted.zoneColumn) where found.count < wanted.count && zone <= found.count
+        {
+            let place = wanted.ranges[zone].lowerBound
+            found.insert(Field(name: wanted[zone].name, words: found[zone - 1].words?.map(TimeForm.zone)), at: zone)
+            for row in given.indices { given[row].insert(given[row][place - 1], at: place) }
+        }
         var rows = try transform.conditions(given, of: found)
         for (place, (found, own)) in zip(found.columns, wanted.columns).enumerated()
         where own.field.words != nil {
@@ -145,5 +158,13 @@ extension ArrayKind {
         }
         hints.categorical = unnamed
         return try ArrayData(path: path, values: unnamed, conditions: [], hints: hints)
+    }
+}
+
+extension [Field] {
+    /// People give a time with its offset from UTC, in one text.
+    fileprivate var withoutZones: Self {
+        let zones = indices.compactMap(zoneColumn)
+        return indices.filter { !zones.contains($0) }.map { self[$0] }
     }
 }

@@ -16,7 +16,9 @@ package struct TimeForm: Sendable, Equatable, Codable {
 
     package static let secondsPerDay = 86_400.0
 
-    package var isDate: Bool { pattern.contains("%Y") || pattern.contains("%y") }
+    package var isDate: Bool { pattern.utf8.contains { "Yy".utf8.contains($0) } }
+    package var hasZone: Bool { !zone.isEmpty || hasOwnZones == true }
+    private var hasSeconds: Bool { pattern.utf8.contains(UInt8(ascii: "S")) }
 
     /// The order of year, month and day in a date, such as `dmy`.
     package var order: String {
@@ -67,7 +69,7 @@ package struct TimeForm: Sendable, Equatable, Codable {
 
     /// The form that has a text as well as those that this has; nil if there is none.
     package func including(_ text: String) -> Self? {
-        let parts = Parts(text, hasSeconds: pattern.contains("%S"))
+        let parts = Parts(text, hasSeconds: hasSeconds)
         guard wholeSeconds(parts.clock) != nil, zone.isEmpty || !parts.zone.isEmpty, isDate || parts.zone.isEmpty
         else { return nil }
         var form = self
@@ -78,11 +80,10 @@ package struct TimeForm: Sendable, Equatable, Codable {
 
     /// Nil if the text has another form.
     package func seconds(_ text: String) -> Double? {
-        let parts = Parts(text, hasSeconds: pattern.contains("%S"))
-        guard let whole = wholeSeconds(parts.clock), parts.zone.isEmpty || !zone.isEmpty || hasOwnZones == true
-        else { return nil }
+        let parts = Parts(text, hasSeconds: hasSeconds)
+        guard let whole = wholeSeconds(parts.clock), parts.zone.isEmpty || hasZone else { return nil }
         let shift = parts.zone.isEmpty || zone.isEmpty ? 0 : offsetSeconds - Self.offsetSeconds(of: parts.zone)
-        return Double(whole) + shift + (Double("0.\(parts.fraction)") ?? 0)
+        return Double(whole) + shift + (parts.fraction.isEmpty ? 0 : Double("0.\(parts.fraction)") ?? 0)
     }
 
     /// A number that can be no time stays a number.

@@ -83,6 +83,32 @@ struct FileRun {
 }
 
 struct TableRunTests {
+    @Test("A condition keeps its offset from UTC, and a time without one follows its clock")
+    func conditionWithOffsets() throws {
+        var run = try FileRun()
+        let lines = (0..<900).map { row in
+            let (month, clock) = (row % 9 + 1, "-\(10 + row % 17)T\(10 + row % 7)")
+            return
+                "2024-0\(month)\(clock):00:00\(month < 4 ? "-05:00" : "-04:00"),2024-0\(month)\(clock):\(10 + row % 41):00"
+        }
+        try run.write("calls.csv", lines: ["start,end"] + lines)
+        try run.configure("calls.csv") { ($0.data.transform, $0.data.conditions) = (.table, ["start"]) }
+        #expect(try run.findings.contains("end is never before start"))
+        try run.train()
+        let (kind, wanted) = (
+            PlainArrayKind(run.configuration), ["2024-01-15T11:00:00-05:00", "2024-07-15T11:00:00-04:00"]
+        )
+        try run.write("wanted.csv", lines: ["start"] + wanted)
+        let given = try kind.conditions(inFile: run.path("wanted.csv")).rows(0..<2)
+        #expect(try given == wanted.map { try kind.conditions(typed: [$0]) } && given[0][1] != given[1][1])
+        for start in wanted {
+            _ = try run.samples("made.csv", count: 50, conditions: [start])
+            let rows = try String(contentsOfFile: run.path("made.csv"), encoding: .utf8).split(separator: "\n")
+                .dropFirst()
+            #expect(rows.map { $0.split(separator: ",") }.allSatisfy { $0[1] == start && $0[0] > start.prefix(19) })
+        }
+    }
+
     @Test("A table with gaps, dates and many classes comes back with them, as text and for NumPy")
     func gapsAndDates() throws {
         var run = try FileRun()

@@ -25,16 +25,19 @@ struct ColumnChoice {
             let inValues = found.filter { array in asked.contains { array == $0 + "/" + name } }
             return found.count == 1 ? found[0] : inValues.first ?? name
         }
-        self.conditions = conditions.map { ArrayFile.isNPY($0) ? $0 : full($0) }
-        let (given, named) = (Set(self.conditions), Set(asked + conditions))
+        /// Times bring their offsets along.
+        func withZone(_ name: String) -> [String] {
+            [full(name)]
+                + [Field.zoneName(of: name)].filter { arrays.contains($0) && !(asked + conditions).contains($0) }
+        }
+        self.conditions = conditions.flatMap { ArrayFile.isNPY($0) ? [$0] : withZone($0) }
+        let given = Set(self.conditions)
         for name in asked.isEmpty ? [""] : asked {
             let members =
                 arrays.contains(name)
                 ? [] : name.isEmpty ? contents.arrays : groups.filter { $0.hasPrefix(name.drop { $0 == "/" } + "/") }
             if members.isEmpty {
-                // Times bring their offsets along.
-                values +=
-                    [full(name)] + [Field.zoneName(of: name)].filter { arrays.contains($0) && !named.contains($0) }
+                values += withZone(name)
             } else {
                 values += try columns(among: members.filter { !given.contains($0) }, of: name, in: path)
             }

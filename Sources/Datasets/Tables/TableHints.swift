@@ -42,8 +42,6 @@ package struct TableHints: Sendable, Hashable {
     package var header = Header.auto
     package var decimalMark = Mark.auto
     package var dateOrder = DateOrder.auto
-    /// The times in these columns are converted to one zone.
-    package var conditions: [String] = []
     /// The names of columns that hold classes, and of those that hold numbers, whatever their cells look like.
     package var categorical: [String] = []
     package var numeric: [String] = []

@@ -133,10 +133,8 @@ final class TextTable: Sendable {
         }
         let natures = zip(cells, names).map { surveys[$0].nature(name: $1, hints) }
         let times = zip(cells, natures).filter { $1 == .times }.map { surveys[$0.0].times }
-        // A condition has one clock, on which people can give it.
-        let zones = zip(cells, zip(names, natures)).reduce(into: [Int: String]()) { zones, own in
-            let found = surveys[own.0].times.zones
-            if own.1.1 == .times, found.count > 1, !hints.conditions.contains(own.1.0) { zones[own.0] = found[0] }
+        let zones = zip(cells, natures).reduce(into: [Int: String]()) { zones, own in
+            if own.1 == .times, case let found = surveys[own.0].times.zones, found.count > 1 { zones[own.0] = found[0] }
         }
         let coders = try Self.words(
             in: zip(cells, natures).filter { $1 != .numbers && $1 != .times || zones[$0] != nil }.map(\.0),
@@ -187,8 +185,6 @@ final class TextTable: Sendable {
                 let offsets = Column.Content.words(try WordArray(name: Field.zoneName(of: place), coder))
                 columns.append(
                     Column(name: Field.zoneName(of: name), cell: cell, length: nil, content: .success(offsets)))
-            } else if survey.times.zones.count > 1 {
-                notes.append("\(place): its times have several offsets, and are converted to \(survey.times.zones[0])")
             }
         }
         if common == nil, layout.separator == UInt8(ascii: ";"), let cell = surveys.compactMap(\.firstInDoubt).first {

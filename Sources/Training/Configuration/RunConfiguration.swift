@@ -51,7 +51,6 @@ package struct RunConfiguration: Sendable, Equatable {
     package var tableHints: TableHints {
         var hints = data.table
         hints.keepsEarlierGuesses = run.defaults <= 5
-        hints.conditions = data.conditions
         hints.joinsByPlace = run.defaults <= 6
         hints.dropsEmptyRows = run.defaults <= 6 || data.transform != .table || !data.conditions.isEmpty
         return hints

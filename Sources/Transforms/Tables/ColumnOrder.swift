@@ -24,7 +24,11 @@ struct ColumnOrder {
         }
         for (low, lows) in zip(searched, instants) {
             for (high, highs) in zip(searched, instants) where low != high && !given.isSuperset(of: [low, high]) {
-                guard let margin = Self.margin(between: lows, and: highs) else { continue }
+                let onClocks = !fields.haveZones(low, high)
+                guard
+                    let margin = Self.margin(
+                        between: onClocks ? columns[low] : lows, and: onClocks ? columns[high] : highs)
+                else { continue }
                 // Equal values of other precisions would differ once they are written.
                 let (a, b) = (fields[low].kind, fields[high].kind)
                 guard margin > 0 || !a.isFloat || !b.isFloat || a.fitsFloat32 == b.fitsFloat32 else { continue }
@@ -92,16 +96,22 @@ struct ColumnOrder {
 
     private func limit(_ column: Int, by other: Int, _ margin: Double, _ values: [Int: Values]) -> LimitRule? {
         guard let own = values[column] else { return nil }
-        let zones = [(column, 1.0), (other, -1)].compactMap { time, sign in
-            fields.zoneColumn(of: time).map {
-                LimitRule.Zone(column: $0, seconds: Packed(fields[$0].offsetSeconds.numbers.map { sign * $0 }))
-            }
+        var rule = LimitRule(
+            column: column, limit: other, ladder: own.ladder, shift: margin,
+            range: tied.contains(column) ? nil : own.range)
+        for (time, sign) in [(column, 1.0), (other, -1)] where fields.haveZones(column, other) {
+            rule.shift += sign * (fields[time].time?.offsetSeconds ?? 0)
+            guard let zone = fields.zoneColumn(of: time) else { continue }
+            rule.zones.append(
+                .init(column: zone, seconds: Packed(fields[zone].offsetSeconds.numbers.map { sign * $0 })))
         }
-        return LimitRule(
-            column: column, limit: other, ladder: own.ladder,
-            shift: margin + (fields[column].time?.offsetSeconds ?? 0) - (fields[other].time?.offsetSeconds ?? 0),
-            zones: zones, range: tied.contains(column) ? nil : own.range)
+        return rule
     }
+}
+
+extension [Field] {
+    /// A time without a zone is on the clock of the others in its row.
+    fileprivate func haveZones(_ a: Int, _ b: Int) -> Bool { [a, b].allSatisfy { self[$0].time?.hasZone == true } }
 }
 
 extension Field {

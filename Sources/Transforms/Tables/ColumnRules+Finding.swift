@@ -160,7 +160,15 @@ extension ColumnRules {
         let changes = zip(rows, rows.dropFirst()).filter { $0.1 != $1.1 }
         let years = (rows[rows.count - 1].0 - rows[0].0) / (365 * TimeForm.secondsPerDay)
         guard Double(changes.count) <= min(2 * years + 4, Double(rows.count) / 5) else { return }
-        let starts = [-Self.gap] + changes.map { ($1.0 / 3600).rounded(.down) * 3600 }
+        let sundays = Timetable(
+            periodSeconds: 7 * 86_400, openings: Packed([3 * 86_400 + 7200]), stepSeconds: 1, steps: 1)
+        // Clocks change early on a Sunday.
+        let starts =
+            [-Self.gap]
+            + changes.map { before, after -> Double in
+                let sunday = sundays.seconds(at: sundays.rung(upTo: after.0))
+                return sunday > before.0 ? sunday : (after.0 / 3600).rounded(.down) * 3600
+            }
         all.append(
             .seasonal(column: zone, key: time, starts: Packed(starts), values: Packed([rows[0].1] + changes.map(\.1.1)))
         )
