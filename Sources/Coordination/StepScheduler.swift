@@ -154,7 +154,7 @@ package struct StepScheduler: Codable, Equatable, Sendable {
     }
 
     /// True if the stage has steps and state.
-    package var trains: Bool { if case .tasks = declaration.goal { false } else { true } }
+    package var trains: Bool { declaration.trains }
 
     /// Ends the run one step after those granted so far, and returns the number of steps completed then.
     @discardableResult
@@ -259,4 +259,8 @@ package struct SaveSpacing: Codable, Equatable, Sendable {
         guard interval != before else { return nil }
         return Decision(interval: interval, before: before, stallSeconds: stallSeconds, stepsPerSecond: stepsPerSecond)
     }
+}
+
+extension StageDeclaration {
+    package var trains: Bool { if case .tasks = goal { false } else { true } }
 }

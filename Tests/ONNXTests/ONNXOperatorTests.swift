@@ -1,4 +1,5 @@
 import DMDDevices
+import DMDFiles
 import DMDTensors
 import DMDTestSupport
 import Foundation

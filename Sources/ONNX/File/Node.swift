@@ -1,3 +1,4 @@
+import DMDFiles
 import Foundation
 
 /// A `NodeProto`: one operator with its values, by name. An input that is left out has an empty name.

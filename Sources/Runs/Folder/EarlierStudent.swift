@@ -44,7 +44,7 @@ extension RunFolderLayout {
             number += 1
             target = "\(path)/\(name)-\(number)"
         }
-        let ofLaunches = [logs, cache, programs, ownKeys, job, coordinatorAddress, nodeCheckpoints]
+        let ofLaunches = [logs, cache, programs, ownKeys, job, coordinatorAddress, nodeCheckpoints, tensorBoard]
         let entries = ownEntries.filter { !$0.hasPrefix(".") && !isEntry($0, among: ofLaunches) }
         try AtomicFile.replace(target) { folder throws(CheckpointError) in
             for entry in entries {

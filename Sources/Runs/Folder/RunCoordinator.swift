@@ -9,6 +9,7 @@ package struct RunCoordinator {
     package var counters = RunCounters()
     private let folder: OwnedRunFolder
     private var journal: PatientJournal
+    private var curves: TensorBoardCurves
     /// Removes outdated checkpoints, after one publication at a time.
     private let retention = DispatchQueue(label: "retention", qos: .utility)
     /// True once the last stage is complete.
@@ -26,6 +27,7 @@ package struct RunCoordinator {
     ) {
         (self.state, self.folder, self.journal) = (state, folder, PatientJournal(journal))
         (self.log, self.tell, self.post) = (log, tell, post)
+        curves = TensorBoardCurves(folder.layout)
     }
 
     /// Handles an event, and returns the effects that are left to the caller. The journal gets its entries first.
@@ -84,6 +86,11 @@ package struct RunCoordinator {
 
     /// A full disk delays the journal; it does not end the run.
     private mutating func record(_ entry: JournalEntry) throws {
+        do {
+            try curves.note(entry) { [state] in state.status(at: monotonicSeconds()) }
+        } catch {
+            tell("\(folder.layout.tensorBoard) gets no more curves of this stage: \(error.localizedDescription)")
+        }
         switch try journal.record(entry) {
         case .written, .waits: break
         case .beginsToWait(let reason): tell("\(reason); training goes on, and the journal is written later")

@@ -16,6 +16,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var budget: String { path + "/choices.json" }
     /// Events, plans, steps, metrics and checkpoints, for `sqlite3`.
     package var journal: String { path + "/journal.sqlite" }
+    /// A folder of TensorBoard's event files for each stage.
+    var tensorBoard: String { path + "/tensorboard" }
     /// The results of the evaluation.
     package var evaluation: String { path + "/evaluation.json" }
     /// The same as a table of text.
