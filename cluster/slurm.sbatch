@@ -19,6 +19,12 @@ export SLURM_CPU_BIND=none
 job=$SLURM_JOB_ID
 if [[ -n ${SLURM_ARRAY_TASK_ID:-} ]]; then job=${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID; fi
 
+# Slurm may send its notice a minute early, so a job of six minutes would get it at once, and be requeued for ever.
+if [[ $(squeue --noheader --jobs="$job" --format=%l 2>/dev/null) =~ ^([0-5]:[0-9]{2}|6:00)$ ]]; then
+    echo "slurm.sbatch: the job would be asked to stop as soon as it begins; give it a --time of more than 6 minutes" >&2
+    exit 78
+fi
+
 # With --no-kill, Slurm 22 lets a job idle to its time limit if the node of this script fails. So up to two others look out for that.
 watchers=$((${SLURM_JOB_NUM_NODES:-1} > 2 ? 2 : ${SLURM_JOB_NUM_NODES:-1} - 1))
 if [[ $watchers -gt 0 ]]; then

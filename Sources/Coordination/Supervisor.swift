@@ -208,6 +208,9 @@ package struct Supervisor: Sendable {
     }
 
     private mutating func launch(at now: Double) -> [Effect] {
+        if restartBudget == nil, let lastCause {
+            return end(.stoppedResumable, "\(lastCause); the same command continues the run")
+        }
         guard hostsSuffice else {
             if case .waitingForHosts = state { return [] }
             state = .waitingForHosts(deadline: now + Self.hostWaitSeconds)
@@ -318,6 +321,7 @@ package struct Supervisor: Sendable {
 
     private mutating func restart(cause: String, lostHost: String?, at now: Double) -> [Effect] {
         lastCause = cause
+        guard let restartBudget else { return launch(at: now) }
         // The loss of a host says nothing about whether the run can make progress on the others.
         if let lostHost {
             let firstLoss = firstLosses[lostHost] ?? now
@@ -328,7 +332,7 @@ package struct Supervisor: Sendable {
             state = .backingOff(until: now)
             return tick(at: now)
         }
-        guard restartsUsed < restartBudget ?? 0 else {
+        guard restartsUsed < restartBudget else {
             return end(
                 .gaveUp,
                 "gave up after \(counted(restartsUsed, "restart")) without a new checkpoint; last cause: \(cause)")

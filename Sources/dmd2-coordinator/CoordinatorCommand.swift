@@ -44,6 +44,8 @@ struct SuperviseCommand: ParsableCommand {
 
     func run() throws {
         CoreBinding.switchOff()
+        let lender = Launcher().flatMap { $0.lendsRanks ? $0 : nil }
+        if lender == nil { Launcher.forget() }
         StandardStream.outliveReaders()
         if let problem = Failpoint.environmentProblem { throw CommandFailure(.usage, problem) }
         // mpirun starts its daemons with srun. The step of a launch that has lost a node keeps its cores, so the next must share them.
@@ -56,23 +58,24 @@ struct SuperviseCommand: ParsableCommand {
         // A run that begins again from its own choices keeps them.
         let bringsChoices = chosen || options.config.isSame(as: layout.choices)
         let choices = bringsChoices ? RunChoices(in: RunFolderLayout(options.config.parentFolder)) : nil
-        let hosts = HostDiscovery(configuration.launch)
+        let hosts = lender == nil ? HostDiscovery(configuration.launch) : nil
         // The first look-up must succeed; later ones may fail.
         let found = try hosts?.find()
-        if let found { configuration.coordinator = configuration.coordinator.completed(for: found) }
+        let isAlone = !configuration.launch.findsHosts()
+        if !isAlone { configuration.coordinator = configuration.coordinator.completed(for: found ?? []) }
         let ownKeys = layout.ownKeys
         if configuration.coordinator.keys.isEmpty { configuration.coordinator.keys = ownKeys }
         let makesKeys = configuration.coordinator.keys == ownKeys
         let endpoint = try Endpoint(configuration.coordinator.endpoint)
         // Only the ranks of another machine can see its disk.
-        let nodeFolder = hosts == nil ? NodeFolder(configuration.checkpoints, machine: ThisMachine.name) : nil
+        let nodeFolder = isAlone ? NodeFolder(configuration.checkpoints, machine: ThisMachine.name) : nil
         try nodeFolder?.check()
         let launch = try LaunchPlan(
-            configuration: configuration, check,
+            configuration: configuration, check, lender: lender,
             workerArguments: workerArguments(
                 check, config: chosen ? layout.choices : options.config, keys: makesKeys ? ownKeys : nil))
         // The ranks would notice a fault in their keys only after their start.
-        if hosts == nil, !makesKeys { _ = try configuration.coordinator.keyFolder?.clientKeys(.worker) }
+        if isAlone, !makesKeys { _ = try configuration.coordinator.keyFolder?.clientKeys(.worker) }
         // A start that fails should leave no files, so the folder comes last. If the socket's keys are in it, the port is only tried.
         if makesKeys, endpoint.isLoopback { _ = try RouterSocket(Context(), bindingTo: endpoint) }
         let early: RouterSocket? = makesKeys ? nil : try Self.socket(configuration, fresh: fresh)

@@ -51,7 +51,7 @@ struct CoordinatorProgram: ~Copyable {
         let earlier = try EarlierLaunch.adoptable(
             in: folder.layout, reachedAt: endpoint, plan: launch, journal: journal, finishesStop: finishesStop)
         let state = try Self.coordinator(
-            configuration, hosts: try hosts?.find(), sizes: launch.sizes,
+            configuration, hosts: try hosts?.find(), launch: launch,
             history: try journal.history(after: folder.layout.lastLoggedLaunch),
             resuming: try earlier.map { try journal.liveLaunch($0.order.launchNumber, on: $0.order.placement) })
         if let earlier { processes.adopt(earlier) }
@@ -74,11 +74,11 @@ struct CoordinatorProgram: ~Copyable {
     }
 
     private static func coordinator(
-        _ configuration: RunSettings, hosts: [HostSlots]?, sizes: [LaunchSize], history: Coordinator.History,
+        _ configuration: RunSettings, hosts: [HostSlots]?, launch plan: LaunchPlan, history: Coordinator.History,
         resuming: OrphanedLaunch?
     ) throws -> Coordinator {
         let launch = configuration.launch
-        var policy = HostPool.Policy(sizes: sizes, growAfterSeconds: launch.growAfterSeconds)
+        var policy = HostPool.Policy(sizes: plan.sizes, growAfterSeconds: launch.growAfterSeconds)
         if launch.memoryGiB > 0 { policy.givenBytes = launch.memoryBytes }
         // A login node says nothing about the others.
         if hosts?.contains(where: { ThisMachine.answers(to: $0.name) }) == true {
@@ -87,7 +87,7 @@ struct CoordinatorProgram: ~Copyable {
         let pool = hosts.map { HostPool($0, policy: policy) } ?? HostPool(ranksHere: launch.ranks)
         return Coordinator(
             runName: configuration.run.name, pid: getpid(), hosts: pool, ownHosts: ThisMachine.names,
-            restartBudget: configuration.coordinator.maxRestartsWithoutProgress,
+            restartBudget: plan.mpirun == nil ? nil : configuration.coordinator.maxRestartsWithoutProgress,
             setbackBudget: configuration.coordinator.setbacks, history: history, resuming: resuming,
             at: monotonicSeconds())
     }

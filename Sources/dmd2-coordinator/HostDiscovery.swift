@@ -61,11 +61,11 @@ final class LostHosts: Sendable {
         var beingAsked: Set<String> = []
     }
 
-    private let mpirun: MPIProgram
+    private let mpirun: MPIProgram?
     private let state = Mutex(State())
     private static let pauseSeconds = 10.0
 
-    init(mpirun: MPIProgram) { self.mpirun = mpirun }
+    init(mpirun: MPIProgram?) { self.mpirun = mpirun }
 
     func note(_ losses: [String: Int]) { state.withLock { $0.losses = losses } }
 
@@ -83,7 +83,7 @@ final class LostHosts: Sendable {
     }
 
     private func ask(_ host: String, after loss: Int) {
-        if mpirun.reaches(host) {
+        if mpirun?.reaches(host) == true {
             state.withLock { $0.answered[host] = loss }
         } else {
             Thread.sleep(forTimeInterval: Self.pauseSeconds)

@@ -71,7 +71,7 @@ struct LaunchMonitor: Sendable {
             }
             var isConnected = true
             for try await line in execution.standardOutput.strings(bufferingPolicy: .unbounded) {
-                output.take(line)
+                if order.isRankZero == true { output.take(line, ofRank: 0, isError: true) } else { output.take(line) }
                 guard isConnected, let problem = output.report.networkProblem else { continue }
                 isConnected = false
                 try? RecordFile.write(

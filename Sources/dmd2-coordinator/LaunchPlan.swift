@@ -4,8 +4,8 @@ import Foundation
 
 /// How mpirun is called to start one launch of workers.
 struct LaunchPlan: Sendable {
-    /// The mpirun program, looked up once.
-    let mpirun: MPIProgram
+    /// The mpirun program, looked up once. Nil if a launcher lends the ranks: only rank 0 is then started, and only once.
+    let mpirun: MPIProgram?
     /// From the fewest ranks to the most.
     let sizes: [LaunchSize]
     /// This program's file, which also runs as the monitor. It is looked up once, because it may be replaced while it
@@ -16,10 +16,10 @@ struct LaunchPlan: Sendable {
     private let settings: LaunchConfiguration
 
     /// Finds mpirun and the worker beside this program. Throws an `MPIProgramError` or `CommandFailure`.
-    init(configuration: RunSettings, _ check: RunCheck, workerArguments: [String]) throws {
+    init(configuration: RunSettings, _ check: RunCheck, lender: Launcher?, workerArguments: [String]) throws {
         (settings, sizes) = (configuration.launch, check.sizes)
         self.workerArguments = workerArguments
-        mpirun = try MPIProgram(settings.mpirun, library: check.mpiLibrary)
+        mpirun = lender == nil ? try MPIProgram(settings.mpirun, library: check.mpiLibrary) : nil
         monitor = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         worker = try Installation.program("dmd2-worker")
     }
@@ -28,6 +28,11 @@ struct LaunchPlan: Sendable {
     /// the largest number of ranks that a machine takes; nil if all ranks run here.
     func summary(slotsPerMachine: Int?) -> String {
         let (ranks, threads, rankBytes) = (settings.ranks, settings.threadsPerRank, sizes.last?.rankBytes ?? 0)
+        guard mpirun != nil else {
+            return
+                "mpirun's \(ranks) tasks are the ranks, with \(counted(threads, "thread")) and about \(rankBytes >> 20) MiB each; "
+                + "if one fails, the same command continues the run"
+        }
         let cores = ThisMachine.coreCount
         let memory = settings.memoryBytes.map { " of \($0 >> 20) MiB" } ?? ""
         let ranksHere = min(ranks, slotsPerMachine ?? ranks)
@@ -53,20 +58,22 @@ struct LaunchPlan: Sendable {
         }
         return LaunchOrder(
             launchNumber: launchNumber, placement: placement, endpoint: endpoint,
-            command: [mpirun.path] + arguments(for: placement),
-            mark: "\(ControlEnvironment.launch)=\(identity)", scratchFolders: scratch)
+            command: command(for: placement),
+            mark: "\(ControlEnvironment.launch)=\(identity)", scratchFolders: mpirun == nil ? [] : scratch,
+            isRankZero: mpirun == nil)
     }
 
     /// True if a launch that was ordered earlier is one that this plan would order.
-    func wouldOrder(_ order: LaunchOrder) -> Bool { order.command == [mpirun.path] + arguments(for: order.placement) }
+    func wouldOrder(_ order: LaunchOrder) -> Bool { order.command == command(for: order.placement) }
 
-    /// Arguments for mpirun.
-    private func arguments(for placement: RankPlacement) -> [String] {
+    private func command(for placement: RankPlacement) -> [String] {
+        guard let mpirun else { return [worker] + workerArguments }
         let own = environment(endpoint: "", launchNumber: 0, on: placement, isRestart: false).keys
         let forwarded =
             placement.hosts.isEmpty ? [] : MPIProgram.forwardedVariables(of: ProcessInfo.processInfo.environment)
         let variables = Set(own + forwarded + [ControlEnvironment.launch]).sorted()
-        return mpirun.arguments(placement) + mpirun.supervisedArguments + variables.flatMap { ["-x", $0] } + [worker]
+        return [mpirun.path] + mpirun.arguments(placement) + mpirun.supervisedArguments
+            + variables.flatMap { ["-x", $0] } + [worker]
             + workerArguments
     }
 

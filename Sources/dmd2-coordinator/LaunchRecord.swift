@@ -31,6 +31,8 @@ struct LaunchOrder: Codable, Equatable, Sendable {
     var mark: String
     /// Folders that only this launch uses, for mpirun's sessions and shared memory. They are removed when it has ended.
     var scratchFolders: [String]
+    /// True if the command is rank 0 itself, and not mpirun.
+    var isRankZero: Bool?
 }
 
 /// How a launch ended.

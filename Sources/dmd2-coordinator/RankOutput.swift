@@ -52,10 +52,14 @@ final class RankOutput: Sendable {
             state.withLock { $0.report.take(line) }
             return append(line, to: "mpirun.log")
         }
-        append(tagged.text, to: "rank-\(tagged.rank).log")
+        take(tagged.text, ofRank: tagged.rank, isError: tagged.isError)
+    }
+
+    func take(_ line: String, ofRank rank: Int, isError: Bool) {
+        append(line, to: "rank-\(rank).log")
         state.withLock { state in
-            if tagged.isError {
-                state.report.take(tagged.text, fromErrorsOf: tagged.rank)
+            if isError {
+                state.report.take(line, fromErrorsOf: rank)
             } else {
                 state.report.heardRank()
             }

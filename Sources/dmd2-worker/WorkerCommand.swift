@@ -11,29 +11,25 @@ import DMDTraining
 import Foundation
 import Logging
 
-/// `dmd2-worker`: one rank of a run, started by mpirun, with or without a coordinator.
+/// `dmd2-worker`: one rank of a run. Started by somebody's launcher, it does what `dmd2 run` does there.
 struct WorkerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmd2-worker",
         abstract: "Train one rank of a run: mpirun -n 4 dmd2-worker --config digits",
-        discussion: "Without mpirun it is the only rank.")
+        discussion: "Without a launcher, it is the only rank, and has no coordinator. That suits a debugger.")
 
     @OptionGroup var options: StartedProgramOptions
 
     static func main() {
         // The coordinator alone decides when its ranks end. They must save first, also if a signal reaches all processes.
         if ControlEnvironment.hasCoordinator { TerminationSignals.ignore() }
-        let command: WorkerCommand
         do {
-            command = try parse()
-        } catch {
-            guard exitCode(for: error) == .validationFailure else {
-                CommandLineProgram(name: "dmd2-worker", root: Self.self).end(with: error)
+            let lent = ControlEnvironment.hasCoordinator || CommandLine.arguments.count == 1 ? try LentRanks() : nil
+            let command = parsed(lent?.arguments)
+            if !ControlEnvironment.hasCoordinator, Launcher() != nil {
+                try Installation.become("dmd2", arguments: command.options.runCommand)
             }
-            leave(.usage, message(for: error))
-        }
-        do {
-            try command.run()
+            try command.run(lent: lent?.communicator)
         } catch {
             let failure = RankFailure(error)
             leave(failure.status, failure.reason)
@@ -41,7 +37,18 @@ struct WorkerCommand: ParsableCommand {
         endProcess(ExitStatus.done.rawValue)
     }
 
-    func run() throws {
+    private static func parsed(_ arguments: [String]?) -> Self {
+        do {
+            return try parse(arguments)
+        } catch {
+            guard exitCode(for: error) == .validationFailure else {
+                CommandLineProgram(name: "dmd2-worker", root: Self.self).end(with: error)
+            }
+            leave(.usage, message(for: error))
+        }
+    }
+
+    private func run(lent: MPICommunicator?) throws {
         StandardStream.outliveReaders()
         if let problem = Failpoint.environmentProblem { throw RankFailure(status: .usage, reason: problem) }
         let given: RunConfiguration = try options.configuration(settings: launchedRankOverride)
@@ -53,17 +60,9 @@ struct WorkerCommand: ParsableCommand {
         var configuration = lengths.configuration
         ThreadPool.configure(threadCount: configuration.launch.threadsPerRank)
         try configuration.launch.deviceChoice.start(programs: RunFolderLayout(configuration.run.folder).programs)
-        let communicator: any Communicator =
-            MPICommunicator.isLaunched ? try MPICommunicator() : SelfCommunicator()
-        let control: any ControlLink
-        do {
-            control = try connect(&configuration, lengths, communicator)
-        } catch {
-            // Without a coordinator, every rank learns of the failure and ends by itself. With one, the others do not know
-            // of it and would wait here. They end because this rank ends without finishing.
-            if !ControlEnvironment.hasCoordinator { try communicator.finish() }
-            throw error
-        }
+        let isOfMany = ControlEnvironment.hasCoordinator && MPICommunicator.isLaunched
+        let communicator: any Communicator = isOfMany ? try lent ?? MPICommunicator() : SelfCommunicator()
+        let control = try connect(&configuration, lengths, communicator)
         limitNewFiles(of: configuration)
         func fail(_ error: any Error) -> Never {
             let failure = RankFailure(error)
@@ -74,7 +73,7 @@ struct WorkerCommand: ParsableCommand {
         NetworkDevice.endProcess = fail
         do {
             try KernelChoices.apply(configuration, communicator, control)
-            let ending = try makeWorker(configuration, communicator, control).run()
+            let ending = try makeWorker(configuration, communicator, control, isQuiet: lent?.rank ?? 0 > 0).run()
             try communicator.finish()
             // A coordinator asked for the stop itself. It would take any exit code but 0 for a failure.
             if ending == .stopped && !ControlEnvironment.hasCoordinator {
@@ -90,10 +89,12 @@ struct WorkerCommand: ParsableCommand {
         RunFolderLayout(configuration.run.folder).readers(at: configuration.run.folder).limitNewFiles()
     }
 
+    /// `isQuiet` is for ranks that write to somebody's terminal.
     private func makeWorker(
-        _ configuration: RunConfiguration, _ communicator: any Communicator, _ control: any ControlLink
+        _ configuration: RunConfiguration, _ communicator: any Communicator, _ control: any ControlLink, isQuiet: Bool
     ) -> Worker {
-        let logger = Logger(label: "rank \(communicator.rank)") { StreamLogHandler.standardError(label: $0) }
+        var logger = Logger(label: "rank \(communicator.rank)") { StreamLogHandler.standardError(label: $0) }
+        if isQuiet { logger.logLevel = .warning }
         return Worker(
             configuration.job, communicator: communicator, control: control,
             nodeName: ControlEnvironment.nodeName(ofRank: communicator.rank),
@@ -108,13 +109,7 @@ struct WorkerCommand: ParsableCommand {
         ProcessInfo.processInfo.environment["OMPI_COMM_WORLD_SIZE"].map { ["launch.ranks=\($0)"] } ?? []
     }
 
-    /// The ranks that mpirun started on this machine.
-    private var ranksHere: Int? {
-        ProcessInfo.processInfo.environment["OMPI_COMM_WORLD_LOCAL_SIZE"].flatMap { Int($0) }
-    }
-
-    /// Connects to the scheduler of the run. Without a coordinator, this is rank 0. It then checks what the run needs,
-    /// and tells the others the outcome and the hash of the teacher's file.
+    /// Connects to the coordinator. Without one, this process checks what the run needs, and schedules it.
     private func connect(
         _ configuration: inout RunConfiguration, _ lengths: StageLengths, _ communicator: any Communicator
     ) throws -> any ControlLink {
@@ -126,43 +121,18 @@ struct WorkerCommand: ParsableCommand {
         let link = try ControlEnvironment.coordinatorLink(
             of: communicator, keys: configuration.coordinator.keyFolder)
         if let link { return link }
-        // mpirun passes signals to all ranks. They must only be counted, because rank 0 alone decides to stop.
         TerminationSignals.startCounting()
-        guard communicator.rank == 0 else {
-            let launchNumber = try outcome(from: communicator)
-            configuration.teacher.weightsSHA256 = try communicator.broadcast(value: "")
-            return UnheardRank(launchNumber: launchNumber)
-        }
-        let control: InProcessControl
-        do {
-            configuration = try configuration.bindingTeacherFile()
-            let fresh = options.run.beginsAgain(configuration)
-            try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
-            try configuration.checkMemory(
-                ranksHere: ranksHere ?? communicator.size,
-                dataBytes: configuration.kind.dataBytes(of: try configuration.kind.open()))
-            try configuration.checkConvention(fresh: fresh).forEach(Self.say)
-            let folder = try OwnedRunFolder(configuration: configuration, fresh: fresh, readers: configuration.readers)
-            limitNewFiles(of: configuration)
-            lengths.notices.forEach(Self.say)
-            if let notice = try lengths.outgrown.flatMap(folder.makeRoom) { Self.say(notice) }
-            control = try InProcessControl(owning: folder, rankCount: communicator.size)
-        } catch {
-            _ = try communicator.broadcast(value: -RankFailure(error).status.rawValue)
-            throw error
-        }
-        _ = try communicator.broadcast(value: control.launchNumber)
-        _ = try communicator.broadcast(value: configuration.teacher.weightsSHA256)
-        return control
-    }
-
-    /// Returns the launch that rank 0 began. If it failed, it has reported that, and sends its exit status as a negative number.
-    private func outcome(from communicator: any Communicator) throws -> Int {
-        let value = try communicator.broadcast(value: Int32(0))
-        guard value > 0 else {
-            throw RankFailure(status: ExitStatus(rawValue: -value) ?? .unexpectedFailure, reason: "")
-        }
-        return Int(value)
+        configuration = try configuration.bindingTeacherFile()
+        let fresh = options.run.beginsAgain(configuration)
+        try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
+        try configuration.checkMemory(
+            ranksHere: 1, dataBytes: configuration.kind.dataBytes(of: try configuration.kind.open()))
+        try configuration.checkConvention(fresh: fresh).forEach(Self.say)
+        let owned = try OwnedRunFolder(configuration: configuration, fresh: fresh, readers: configuration.readers)
+        limitNewFiles(of: configuration)
+        lengths.notices.forEach(Self.say)
+        if let notice = try lengths.outgrown.flatMap(owned.makeRoom) { Self.say(notice) }
+        return try InProcessControl(owning: owned, rankCount: 1)
     }
 
     /// Ends the process after a line on standard error.

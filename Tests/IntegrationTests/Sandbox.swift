@@ -66,13 +66,17 @@ final class Sandbox: Sendable {
         }
     }
 
-    /// Runs the workers under mpirun, without a coordinator.
+    /// Runs the workers under an mpirun of the test's own.
     func runWorkers(ranks: Int, _ arguments: [String]) async throws -> Outcome {
-        var launch = ["-n", "\(ranks)", "--oversubscribe", "--bind-to", "none"]
+        try await finish(start(tasks: ranks, "dmd2-worker", ["--config", configuration] + arguments))
+    }
+
+    func start(tasks: Int, _ program: String, _ arguments: [String]) throws -> StartedProgram {
+        var launch = ["-n", "\(tasks)", "--oversubscribe", "--bind-to", "none"]
         // Reading another process's memory is forbidden in containers.
         launch += ["--mca", "btl_vader_single_copy_mechanism", "none"]
         if geteuid() == 0 { launch.append("--allow-run-as-root") }
-        return try await run("mpirun", launch + [Programs.path("dmd2-worker"), "--config", configuration] + arguments)
+        return try start("mpirun", launch + [Programs.path(program)] + arguments)
     }
 
     /// The processes of this test that are alive, known by the mark in their environment.

@@ -17,6 +17,12 @@ static inline int shim_allowed_cores(void) {
     return count;
 }
 
+/* The calling thread, and all that it starts, may use the cores of another process. */
+static inline void shim_take_cores_of(pid_t process) {
+    unsigned long mask[1024] = {0};
+    if (syscall(SYS_sched_getaffinity, process, sizeof mask, mask) > 0) syscall(SYS_sched_setaffinity, 0, sizeof mask, mask);
+}
+
 /* From now on neither the calling thread nor the threads and programs that it starts can lower their niceness, even as
    root. */
 static inline void shim_forbid_lower_niceness(void) {

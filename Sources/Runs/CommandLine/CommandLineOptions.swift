@@ -122,6 +122,9 @@ package struct StartedProgramOptions: ParsableArguments {
     ) throws(ConfigurationError) -> Configuration {
         try run.configuration(path: config, settings: settings)
     }
+
+    /// The arguments of `dmd2` for the same run.
+    package var runCommand: [String] { ["run"] + run.arguments(path: config, upTo: lastStage.until).dropFirst() }
 }
 
 /// The run that a command looks at, live or over.

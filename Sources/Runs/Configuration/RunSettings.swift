@@ -208,9 +208,10 @@ package struct LaunchConfiguration: Sendable, Equatable {
     /// Those of a tool that works alone. It may run on a smaller machine than the run did.
     package var threadsOfTool: Int { min(threadsOfAllRanks, ThisMachine.coreCount) }
 
-    /// True if the run looks up its hosts: in a file, with a script, or in its Slurm job.
+    /// True if the run may have other machines: from a file, a script, its Slurm job or its launcher.
     package func findsHosts(in environment: [String: String] = ProcessInfo.processInfo.environment) -> Bool {
-        !hostFile.isEmpty || !discoveryScript.isEmpty || (Int(environment["SLURM_JOB_NUM_NODES"] ?? "") ?? 0) > 1
+        if let launcher = Launcher(environment: environment), launcher.lendsRanks { return launcher.spansMachines }
+        return !hostFile.isEmpty || !discoveryScript.isEmpty || (Int(environment["SLURM_JOB_NUM_NODES"] ?? "") ?? 0) > 1
     }
 
     /// The bytes of memory that the ranks of this machine may use together; nil if unknown.

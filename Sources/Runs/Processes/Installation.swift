@@ -15,6 +15,14 @@ package enum Installation {
         return path
     }
 
+    /// Replaces this process by the program of that name.
+    package static func become(_ name: String, arguments: [String]) throws -> Never {
+        let path = try program(name)
+        var pointers = ([path] + arguments).map { strdup($0) } + [nil]
+        execv(path, &pointers)
+        throw CommandFailure(.unavailable, "\(path) cannot be started: \(systemErrorText())")
+    }
+
     /// The configurations, in the order of their names. Empty if the folder is missing.
     package static var configurations: [NamedConfiguration] {
         guard let own = try? ownPath() else { return [] }

@@ -1,3 +1,4 @@
+import DMDCoordination
 import Glibc
 import Synchronization
 
@@ -35,6 +36,13 @@ package enum TerminationSignals {
         // `env` would take a program with an equals sign in its path for a variable, so a shell starts it.
         ["/usr/bin/env"] + ignored.map { "--ignore-signal=\($0)" } + blocked.map { "--block-signal=\($0)" }
             + ["/bin/sh", "-c", "exec \"$0\" \"$@\""] + command
+    }
+
+    /// For a run that has nothing to save yet. A batch script then starts it again, as it does after a save.
+    package static func endResumably() {
+        for number in Set(numbers).subtracting(ignored) {
+            signal(number) { _ in _exit(ExitStatus.stoppedResumable.rawValue) }
+        }
     }
 
     /// From now on these signals do nothing.

@@ -73,18 +73,6 @@ package enum WorkerEnding: Sendable {
     case stopped
 }
 
-/// The link of a rank other than 0 in a run without a coordinator. It sends nothing.
-package final class UnheardRank: ControlLink {
-    package let launchNumber: Int
-    package let lead: (any RunControl)? = nil
-
-    /// Rank 0 broadcasts the number of the launch.
-    package init(launchNumber: Int) { self.launchNumber = launchNumber }
-
-    package func report(_ report: ProgressReport) {}
-    package func failed(_ status: ExitStatus, reason: String) {}
-}
-
 /// The progress of a rank.
 package struct ProgressReport: Sendable {
     /// The stage it is in.

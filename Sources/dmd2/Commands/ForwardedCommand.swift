@@ -1,8 +1,5 @@
 import ArgumentParser
-import DMDCoordination
-import DMDFiles
 import DMDRuns
-import Glibc
 
 /// A command that computes. `dmd2-worker` replaces this process to run it, so `dmd2` needs no numerics.
 struct ForwardedCommand<Tool: ForwardedTool>: ParsableCommand {
@@ -12,11 +9,8 @@ struct ForwardedCommand<Tool: ForwardedTool>: ParsableCommand {
     @Argument(parsing: .captureForPassthrough) var arguments: [String] = []
 
     func run() throws {
-        let program = try Installation.program("dmd2-worker")
-        let words = [program] + Tool.parents + [Self.configuration.commandName ?? ""] + arguments
-        var pointers = words.map { strdup($0) } + [nil]
-        execv(program, &pointers)
-        throw CommandFailure(.unavailable, "\(program) cannot be started: \(systemErrorText())")
+        try Installation.become(
+            "dmd2-worker", arguments: Tool.parents + [Self.configuration.commandName ?? ""] + arguments)
     }
 }
 

@@ -13,6 +13,10 @@ struct RunCommand: AsyncParsableCommand {
 
               dmd2 run events.csv --minutes 10
 
+            Under mpirun or srun, the run has a rank for each of their tasks:
+
+              mpirun -n 128 dmd2 run maps.nc --minutes 60
+
             Ctrl-C saves a checkpoint and stops the run with exit code 75. A second Ctrl-C kills the run. In \
             another terminal, dmd2 status, events and explain show the run, and dmd2 set, checkpoint and stop change it.
             """)
@@ -30,15 +34,27 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup var options: RunOptions
     @OptionGroup var lastStage: LastStageOption
 
+    func validate() throws {
+        if hosts != nil, let launcher = Launcher(), launcher.kind != .other {
+            throw ValidationError("the launcher has chosen the machines already; leave out --hosts, or the launcher")
+        }
+    }
+
     func run() async throws {
+        TerminationSignals.endResumably()
+        throw ExitCode(try await Launcher.inFirstTask(run(with:)))
+    }
+
+    private func run(with settings: [String]) async throws -> Int32 {
         var options = options
+        options.overrides.assignments += settings
         if let hosts {
             let slots = try HostFile(hosts).hosts().reduce(0) { $0 + $1.slots }
             options.overrides.assignments.insert(
                 contentsOf: ["launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))"], at: 0)
         }
         var run = SupervisedRun(path: config, options: options, last: lastStage.until)
-        guard budget.minutes != nil else { throw ExitCode(try await run.run()) }
+        guard budget.minutes != nil else { return try await run.run() }
         let choice = try ChosenRun(
             asking: [config, "--for-run"] + budget.arguments + options.overrides.arguments
                 + (options.fresh ? ["--fresh"] : []))
@@ -48,7 +64,7 @@ struct RunCommand: AsyncParsableCommand {
         case .continued(let folder, let overrides):
             run.path = folder
             run.options.overrides.assignments.insert(contentsOf: overrides, at: 0)
-            throw ExitCode(try await run.run())
+            return try await run.run()
         case .new(let choices):
             // They wait here until the coordinator holds the lock of the run folder.
             let draft = RunFolderLayout(NSTemporaryDirectory() + "/dmd2-choices-\(UUID().uuidString)")
@@ -56,7 +72,7 @@ struct RunCommand: AsyncParsableCommand {
             defer { try? AtomicFile.remove(draft.path) }
             try choices.write(to: draft)
             (run.path, run.isChosen) = (draft.choices, true)
-            throw ExitCode(try await run.run())
+            return try await run.run()
         }
     }
 }
@@ -112,7 +128,12 @@ struct PairsCommand: AsyncParsableCommand {
     @OptionGroup var options: RunOptions
 
     func run() async throws {
-        throw ExitCode(try await SupervisedRun(path: config, options: options, last: .pairs).run())
+        let code = try await Launcher.inFirstTask { settings in
+            var run = SupervisedRun(path: config, options: options, last: .pairs)
+            run.options.overrides.assignments += settings
+            return try await run.run()
+        }
+        throw ExitCode(code)
     }
 }
 

@@ -148,6 +148,7 @@ def _started(words: list[str], output: IO[str]) -> Iterator[subprocess.Popen[str
         # In a session of its own, it gets Ctrl-C only once, and has time to save when Jupyter kills its kernel's group.
         process = subprocess.Popen(
             words,
+            env=os.environ | {"DMD2_OWN_RUN": "1"},  # A launcher's other tasks belong to the caller.
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.PIPE,

@@ -1,0 +1,45 @@
+import DMDCoordination
+import DMDRuns
+import Foundation
+import Testing
+
+extension ProgramTests {
+    /// `dmd2 run` under somebody's launcher.
+    struct LauncherTests {
+        @Test("Under mpirun, a run answers, saves at a signal, and goes on with other tasks to the same weights")
+        func mpirun() async throws {
+            let sandbox = try Sandbox()
+            let (command, run) = (WeightsTests.command(in: sandbox), LiveRun(folder: sandbox.runFolder))
+            let first = try sandbox.start(tasks: 3, "dmd2", command)
+            #expect(try await run.reach("teacher", step: 4).ranks.count == 3)
+            kill(first.processIdentifier, SIGUSR1)
+            let stopped = try await sandbox.finish(first)
+            #expect(stopped.exitCode == 75 && stopped.errors.contains("state is saved"), "\(stopped)")
+
+            let outcome = try await sandbox.finish(sandbox.start(tasks: 2, "dmd2", command))
+            #expect(try outcome.weights == (await WeightsTests.undisturbed.value), "\(outcome)")
+            #expect(outcome.exitCode == 0 && sandbox.liveProcesses.isEmpty)
+            #expect(try run.journal().launches().count == 2)
+        }
+
+        @Test(
+            "Under other launchers, only the first task starts a run",
+            arguments: [["RANK", "WORLD_SIZE"], ["SLURM_PROCID", "SLURM_STEP_NUM_TASKS"], ["PMI_RANK", "PMI_SIZE"]])
+        func others(variables: [String]) async throws {
+            let sandbox = try Sandbox()
+            let second = try await sandbox.run(
+                "dmd2", ["run", sandbox.configuration], environment: [variables[0]: "1", variables[1]: "3"])
+            #expect(second.exitCode == 0 && second.errors.contains("DMD2_OWN_RUN=1"), "\(second)")
+            #expect(!FileManager.default.fileExists(atPath: sandbox.runFolder))
+        }
+
+        @Test("What MPI_Init leaves in the environment does not reach our mpirun")
+        func afterMPIInit() async throws {
+            let sandbox = try Sandbox()
+            let left = ["PMIX_RANK": "0", "OMPI_MCA_ess": "singleton", "OMPI_MCA_orte_launch": "1"]
+            let outcome = try await sandbox.run(
+                "dmd2", ["run", sandbox.configuration, "--until", "prepare"], environment: left)
+            #expect(outcome.exitCode == 0, "\(outcome)")
+        }
+    }
+}
