@@ -1,3 +1,4 @@
+import DMDFiles
 import DMDTensors
 import Foundation
 import Testing
