@@ -38,7 +38,7 @@ extension ProgramTests {
             let sandbox = try Sandbox()
             let left = ["PMIX_RANK": "0", "OMPI_MCA_ess": "singleton", "OMPI_MCA_orte_launch": "1"]
             let outcome = try await sandbox.run(
-                "dmd2", ["run", sandbox.configuration, "--until", "prepare"], environment: left)
+                "dmd2", ["run", sandbox.configuration, "--until", "teacher"], environment: left)
             #expect(outcome.exitCode == 0, "\(outcome)")
         }
     }

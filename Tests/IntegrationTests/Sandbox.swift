@@ -76,7 +76,8 @@ final class Sandbox: Sendable {
         // Reading another process's memory is forbidden in containers.
         launch += ["--mca", "btl_vader_single_copy_mechanism", "none"]
         if geteuid() == 0 { launch.append("--allow-run-as-root") }
-        return try start("mpirun", launch + [Programs.path(program)] + arguments)
+        // The threads of a test block signals.
+        return try start("env", ["--default-signal", "mpirun"] + launch + [Programs.path(program)] + arguments)
     }
 
     /// The processes of this test that are alive, known by the mark in their environment.

@@ -1,5 +1,6 @@
 import DMDCoordination
 import DMDDevices
+import DMDFiles
 import DMDRuns
 import DMDTestSupport
 import Foundation
@@ -49,7 +50,8 @@ extension ProgramTests {
             var weights: [[String]] = []
             for (sandbox, ranks) in [(first, 1), (second, 3)] {
                 try? FileManager.default.removeItem(atPath: sandbox.runFolder)
-                _ = try await sandbox.runWorkers(ranks: 1, arguments(sandbox) + ["--until", "prepare"])
+                try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
+                _ = try RunLock(path: RunFolderLayout(sandbox.runFolder).lock)
                 try lean.write(toFile: "\(sandbox.runFolder)/kernels.json", atomically: true, encoding: .utf8)
                 weights.append(try await sandbox.runWorkers(ranks: ranks, arguments(sandbox)).weights)
             }

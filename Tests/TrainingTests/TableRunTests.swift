@@ -105,7 +105,7 @@ struct TableRunTests {
             _ = try run.samples("made.csv", count: 50, conditions: [start])
             let rows = try String(contentsOfFile: run.path("made.csv"), encoding: .utf8).split(separator: "\n")
                 .dropFirst()
-            #expect(rows.map { $0.split(separator: ",") }.allSatisfy { $0[1] == start && $0[0] > start.prefix(19) })
+            #expect(rows.map { $0.split(separator: ",") }.allSatisfy { $0[0] == start && $0[1] > start.prefix(19) })
         }
     }
 
