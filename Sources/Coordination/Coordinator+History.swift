@@ -16,6 +16,8 @@ extension Coordinator {
 
         /// How often each stage has lowered its learning rates after a collapse.
         package var setbacks: [String: Int] = [:]
+        /// The goal with which each stage last began.
+        package var goals: [String: StageDeclaration.Goal] = [:]
 
         package init(
             lastLaunchNumber: Int = 0, ratios: [String: RatioSchedule] = [:], reached: [String: Int] = [:],

@@ -130,7 +130,7 @@ package struct Coordinator: Sendable {
         time = history.time
         checkpoints = history.checkpoints
         progress = RunProgress(ratios: history.ratios, reached: history.reached, histories: history.updates)
-        progress.setbacks = history.setbacks
+        (progress.setbacks, progress.goals) = (history.setbacks, history.goals)
         guard let launch else {
             supervisor = Supervisor(lastLaunchNumber: history.lastLaunchNumber, restartBudget: restartBudget)
             placement = RankPlacement(ranksHere: 0)

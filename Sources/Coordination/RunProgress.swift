@@ -19,6 +19,8 @@ package struct RunProgress: Sendable {
 
     /// How often each stage has gone on after a collapse.
     var setbacks: [String: Int] = [:]
+    /// The goal with which each stage last began.
+    var goals: [String: StageDeclaration.Goal] = [:]
     /// Each setback divides the learning rates by this.
     static let setbackDivisor = 3
 
@@ -108,9 +110,16 @@ package struct RunProgress: Sendable {
             scheduler = earlier
         } else {
             let stored = storedRatios[declaration.name]
-            let begun = StepScheduler(declaration, ratios: stored)
+            var begun = StepScheduler(declaration, ratios: stored)
+            let earlier = goals.updateValue(declaration.goal, forKey: declaration.name)
+            let changed = earlier.flatMap { begun.takeDeclaredRatio(after: $0) }
             if begun.ratios != stored {
                 entries += (begun.ratios?.segments ?? []).map { .ratioChanged(stage: declaration.name, segment: $0) }
+            }
+            if let changed {
+                let event = RunEvent.ratioSet(
+                    stage: declaration.name, step: changed.firstStep, steps: begun.endStep, ratio: changed.ratio)
+                entries.append(.event(launchNumber: launchNumber, event))
             }
             scheduler = begun
         }

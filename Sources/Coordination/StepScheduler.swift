@@ -139,6 +139,16 @@ package struct StepScheduler: Codable, Equatable, Sendable {
         return segment
     }
 
+    /// If a run continues with another `distil.ratio` than the `earlier` goal had, that holds for the steps to come. Returns its segment.
+    mutating func takeDeclaredRatio(after earlier: StageDeclaration.Goal) -> RatioSchedule.Segment? {
+        guard declaration.startStep > 0, let last = ratios?.lastSegment,
+            case .studentUpdates(_, let before, _, let controlBefore) = earlier,
+            case .studentUpdates(_, let ratio, _, _) = declaration.goal,
+            before != ratio || (controlBefore == nil) != (control == nil)
+        else { return nil }
+        return ratios?.setRatio(ratio, fromStep: max(declaration.startStep, last.firstStep))
+    }
+
     /// Saves state after the first step not yet granted, and returns that number of completed steps. Throws the reason
     /// if this is not possible.
     package mutating func saveSoon() throws(StageRefusal) -> Int {

@@ -17,6 +17,9 @@ extension Journal {
         for case .ratesLowered(let stage, let setbacks)? in events.map(\.event) {
             history.setbacks[stage] = setbacks > 0 ? setbacks : nil
         }
+        for case .stageBegun(let stage, _, _, _, _, let declaration?)? in events.map(\.event) {
+            history.goals[stage] = declaration.goal
+        }
         return history
     }
 
