@@ -48,17 +48,18 @@ package struct GradientSum {
 package final class GradientReduction {
     package let agenda: Agenda
     /// The microbatches that this rank computes.
-    package let ownMicrobatches: Range<Int>
-    package let buffers: ReductionBuffers
+    package var ownMicrobatches: Range<Int> { tree.microbatches(of: rank) }
+    package private(set) var tree: MicrobatchTree
+    package private(set) var buffers: ReductionBuffers
     private let mode: ReductionMode
     private let networks: [SummedNetwork]
     private let rank: Int
-    private let tree: MicrobatchTree
-    private let routes: Routes
+    private let machines: Machines
+    private var routes: Routes
     /// For each network, the ranges whose squares this rank sums, and how many each rank has.
     private let pieces: [(own: [Range<Int>], counts: [Int])]
     private var free: [Storage]
-    private let staging: Tensor
+    private var staging: Tensor
 
     /// A sum over some microbatches.
     private typealias PartialSum = (storage: Storage, values: ParameterValues)
@@ -85,7 +86,7 @@ package final class GradientReduction {
             "GradientReduction: an optimiser is shared in another way than \(rankCount) ranks sum")
         (self.mode, self.networks, self.rank, agenda) = (mode, networks, rank, Agenda(link))
         tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount)
-        (ownMicrobatches, routes) = (tree.microbatches(of: rank), Routes(rank: rank, link.machines, tree))
+        (machines, routes) = (link.machines, Routes(rank: rank, link.machines, tree))
         pieces = networks.map { network in
             let all = (0..<rankCount).map { network.isShared ? network.ownership.pieces(of: $0) : [] }
             return (all[rank], all.map(\.count))
@@ -96,6 +97,18 @@ package final class GradientReduction {
         free = (0..<buffers.sumCount).map { _ in Storage(unpooled: buffers.sumLength) }
         staging = Tensor(Storage(unpooled: buffers.stagingLength), offset: 0, shape: Shape(buffers.stagingLength))
         self.buffers = buffers
+    }
+
+    /// Shares the same microbatches in another way, which changes no bit of a `stable` sum. Nothing may be under way.
+    package func reassign(_ tree: MicrobatchTree) {
+        precondition(
+            agenda.isEmpty && tree.microbatchCount == self.tree.microbatchCount, "GradientReduction: reassigned")
+        (self.tree, routes) = (tree, Routes(rank: rank, machines, tree))
+        buffers = ReductionBuffers(mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, machines, tree)
+        while free.count < buffers.sumCount { free.append(Storage(unpooled: buffers.sumLength)) }
+        if staging.count < buffers.stagingLength {
+            staging = Tensor(Storage(unpooled: buffers.stagingLength), offset: 0, shape: Shape(buffers.stagingLength))
+        }
     }
 
     /// Computes this rank's microbatches of a network, and plans their sum with those of the other ranks.

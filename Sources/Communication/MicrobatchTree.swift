@@ -14,24 +14,43 @@
 ///     microbatch    0    1   2    3   4    5   6    7
 ///     rank     0    0 | 1    1   1 |  2   2    2      subtrees: 0..<2 | 2..<4, 4 | 5, 6..<8
 package struct MicrobatchTree: Sendable, Equatable {
-    /// The number of logical microbatches, L.
-    package let microbatchCount: Int
-    /// The number of ranks, n: at most L.
-    package let rankCount: Int
+    /// The first microbatch of each rank, and last their number.
+    private var starts: [Int]
 
-    /// Makes the tree. Traps unless `rankCount` is in `1...microbatchCount`.
+    /// The number of logical microbatches, L.
+    package var microbatchCount: Int { starts[rankCount] }
+    /// The number of ranks, n: at most L.
+    package var rankCount: Int { starts.count - 1 }
+
+    /// Rank r gets r L / n ..< (r + 1) L / n. Traps unless `rankCount` is in `1...microbatchCount`.
     package init(microbatchCount: Int, rankCount: Int) {
         precondition(
             (1...microbatchCount).contains(rankCount),
             "microbatch tree: \(rankCount) ranks for \(microbatchCount) microbatches")
-        self.microbatchCount = microbatchCount
-        self.rankCount = rankCount
+        starts = (0...rankCount).map { $0 * microbatchCount / rankCount }
     }
 
-    /// The microbatches that `rank` computes: r L / n ..< (r + 1) L / n. Counts differ by at most one.
-    package func microbatches(of rank: Int) -> Range<Int> {
-        precondition((0..<rankCount).contains(rank), "microbatch tree: rank \(rank) of \(rankCount)")
-        return rank * microbatchCount / rankCount..<(rank + 1) * microbatchCount / rankCount
+    /// The microbatches that `rank` computes: at least one.
+    package func microbatches(of rank: Int) -> Range<Int> { starts[rank]..<starts[rank + 1] }
+
+    /// The time of the busiest rank, if each takes its own `seconds` for a microbatch.
+    package func busiestSeconds(_ seconds: [Double]) -> Double {
+        seconds.enumerated().map { Double(microbatches(of: $0).count) * $1 }.max() ?? 0
+    }
+
+    /// The same tree, shared so that ranks with these positive `seconds` for a microbatch end as early as they can.
+    package func balanced(_ seconds: [Double]) -> Self {
+        let spareSeconds = Double(microbatchCount - rankCount) / seconds.reduce(0) { $0 + 1 / $1 }
+        var counts = seconds.map { max(1, Int(spareSeconds / $0)) }
+        for _ in counts.reduce(0, +)..<microbatchCount {
+            let next = counts.indices.min {
+                Double(counts[$0] + 1) * seconds[$0] < Double(counts[$1] + 1) * seconds[$1]
+            }
+            counts[next ?? 0] += 1
+        }
+        var tree = self
+        tree.starts = counts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
+        return tree
     }
 
     /// The largest complete subtrees that lie within the microbatches of `rank`, from left to right.

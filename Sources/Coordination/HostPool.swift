@@ -13,6 +13,8 @@ package struct HostPool: Equatable, Sendable {
         package var assumedBytes: Int?
         /// The memory of every host, whatever its ranks report.
         package var givenBytes: Int?
+        /// True if hosts with more slots than the largest of the `sizes` get a rank in each.
+        package var growsBeyond = false
         /// The seconds for which more ranks must have been possible before the run is restarted for them.
         package var growAfterSeconds: Double
 
@@ -136,7 +138,14 @@ package struct HostPool: Equatable, Sendable {
             .sorted { $0.quarantinedUntil < $1.quarantinedUntil }
         for count in 0...doubtful.count {
             let usable = trusted(at: now) + doubtful.prefix(count)
-            for size in policy.sizes.reversed() { if let placement = place(size, on: usable) { return placement } }
+            let slots = usable.reduce(0) { $0 + room(on: $1, for: policy.sizes.last) }
+            // More ranks need no more memory each.
+            let all = policy.sizes.suffix(policy.growsBeyond && slots > maxRanks ? 1 : 0).map {
+                LaunchSize(ranks: slots, rankBytes: $0.rankBytes)
+            }
+            for size in all + policy.sizes.reversed() {
+                if let placement = place(size, on: usable) { return placement }
+            }
         }
         return nil
     }
@@ -171,7 +180,7 @@ package struct HostPool: Equatable, Sendable {
         let possible = min(maxRanks, trusted(at: now).reduce(0) { $0 + $1.slots })
         guard placement.rankCount < possible else { return nil }
         return memoryShortage(at: now)
-            ?? "the busiest of \(possible) ranks would have as many microbatches as the busiest of \(placement.rankCount)"
+            ?? "the busiest of \(possible) ranks would have as many microbatches as the busiest of \(placement.rankCount) (see launch.recuts)"
     }
 
     /// Why the largest launch that has slots does not fit; nil if it does, or if there is none.
@@ -190,7 +199,7 @@ package struct HostPool: Equatable, Sendable {
     package mutating func change(from current: RankPlacement, at now: Double) -> Change? {
         guard isListed else { return nil }
         let available = placement(at: now)
-        let size = policy.sizes.first { $0.ranks == current.rankCount }
+        let size = policy.sizes.last { $0.ranks <= current.rankCount }
         let isOverfull = current.hosts.contains { used in
             (hosts.first { $0.name == used.name }.map { room(on: $0, for: size) } ?? 0) < used.slots
         }

@@ -67,7 +67,7 @@ package struct MemoryForecast: Sendable {
     package init(
         _ configuration: RunConfiguration, _ work: StepWork, ranks: Int, ranksPerNode: Int = .max, dataBytes: DataBytes
     ) {
-        let settings = configuration.distil
+        let settings = configuration.cut(forRanks: ranks).distil
         // If the run also saves on the disks of the machines, a rank needs a second copy of its share, and one of
         // another rank's.
         let copies = configuration.checkpoints.nodeFolder.isEmpty ? 1 : 3
@@ -150,7 +150,7 @@ extension RunConfiguration {
         let configuration = onThisProcessor
         let work = StepWork(configuration)
         let counts = [distil.microbatches, teacher.isGiven ? 1 : teacher.microbatches].flatMap {
-            LaunchSize.evenCounts(in: launch.minRanks...launch.ranks, microbatches: $0)
+            LaunchSize.evenCounts(in: launch.minRanks...launch.ranks, microbatches: launch.recuts ? 1 : $0)
         }
         let sizes = Set(counts).sorted().map {
             LaunchSize(

@@ -132,7 +132,7 @@ package struct Recipe {
         if !givenKeys.contains("imitate.steps"), Regime(of: run.kind).imitationShare(run) == 0 {
             draft.run.imitate.steps = 0
         }
-        pace = try timing(run, sample, min(5, budget.seconds / 400))
+        pace = try timing(run.cut(forRanks: run.launch.ranks), sample, min(5, budget.seconds / 400))
         pace.startSeconds += monotonicSeconds() - start + surveySeconds
         draft.set("fitted to the minutes, by a timing") { [pace, budget, givenKeys] in
             Sizes.setLengths(

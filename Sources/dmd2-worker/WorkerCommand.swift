@@ -72,8 +72,9 @@ struct WorkerCommand: ParsableCommand {
         }
         NetworkDevice.endProcess = fail
         do {
+            let cuts = try BatchCuts(&configuration, communicator)
             try KernelChoices.apply(configuration, communicator, control)
-            let ending = try makeWorker(configuration, communicator, control, isQuiet: lent?.rank ?? 0 > 0).run()
+            let ending = try makeWorker(configuration, cuts, communicator, control, isQuiet: lent?.rank ?? 0 > 0).run()
             try communicator.finish()
             // A coordinator asked for the stop itself. It would take any exit code but 0 for a failure.
             if ending == .stopped && !ControlEnvironment.hasCoordinator {
@@ -91,12 +92,13 @@ struct WorkerCommand: ParsableCommand {
 
     /// `isQuiet` is for ranks that write to somebody's terminal.
     private func makeWorker(
-        _ configuration: RunConfiguration, _ communicator: any Communicator, _ control: any ControlLink, isQuiet: Bool
+        _ configuration: RunConfiguration, _ cuts: BatchCuts, _ communicator: any Communicator,
+        _ control: any ControlLink, isQuiet: Bool
     ) -> Worker {
         var logger = Logger(label: "rank \(communicator.rank)") { StreamLogHandler.standardError(label: $0) }
         if isQuiet { logger.logLevel = .warning }
         return Worker(
-            configuration.job, communicator: communicator, control: control,
+            configuration.job, cuts: cuts, communicator: communicator, control: control,
             nodeName: ControlEnvironment.nodeName(ofRank: communicator.rank),
             printsWeightsHash: options.run.printWeightsHash, upTo: options.lastStage.until, logger: logger
         ) { line in
@@ -104,7 +106,7 @@ struct WorkerCommand: ParsableCommand {
         }
     }
 
-    /// The relations between ranks and microbatches are checked with the number of ranks that mpirun started.
+    /// A launch may have another number of ranks than the configuration.
     private var launchedRankOverride: [String] {
         ProcessInfo.processInfo.environment["OMPI_COMM_WORLD_SIZE"].map { ["launch.ranks=\($0)"] } ?? []
     }

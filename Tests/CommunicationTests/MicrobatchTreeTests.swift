@@ -6,6 +6,26 @@ struct MicrobatchTreeTests {
         (1...microbatchCount).map { (microbatchCount, $0) }
     }
 
+    @Test("With seven microbatches a rank, a lost, a slow or an added machine of 16 ranks counts for about its share")
+    func elastic() {
+        func seconds(machines: Int, slow: Int = 0) -> Double {
+            let own = (0..<16 * machines).map { $0 < 16 * slow ? 2.0 : 1 }
+            return MicrobatchTree(microbatchCount: 7 * 128, rankCount: own.count).balanced(own).busiestSeconds(own)
+        }
+        #expect([8, 7, 10].map { seconds(machines: $0) } == [7, 8, 6] && seconds(machines: 8, slow: 1) == 8)
+    }
+
+    @Test("However slow a rank is, it keeps a microbatch", arguments: shapes)
+    func balanced(microbatchCount: Int, rankCount: Int) {
+        let (even, seconds) = (
+            MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount),
+            (0..<rankCount).map { Double(1 + $0 % 3 * 20) }
+        )
+        let owned = (0..<rankCount).map(even.balanced(seconds).microbatches(of:))
+        #expect(owned.flatMap { $0 } == Array(0..<microbatchCount) && !owned.contains { $0.isEmpty })
+        #expect(even.balanced(seconds).busiestSeconds(seconds) <= even.busiestSeconds(seconds))
+    }
+
     @Test("Every microbatch belongs to exactly one rank, and the counts differ by at most one", arguments: shapes)
     func partition(microbatchCount: Int, rankCount: Int) {
         let tree = MicrobatchTree(microbatchCount: microbatchCount, rankCount: rankCount)

@@ -17,6 +17,17 @@ import Testing
         #expect((0..<5).map(placement.host(ofRank:)) == ["a", "a", "a", "b", nil])
     }
 
+    @Test("A run that grows takes all slots, also beyond its first size")
+    func growsBeyond() throws {
+        var policy = HostPool.Policy(minRanks: 1, maxRanks: 4, growAfterSeconds: 0)
+        policy.growsBeyond = true
+        var pool = HostPool(slots([("a", 4)]), policy: policy)
+        let first = try #require(pool.placement(at: 0))
+        for _ in 0..<2 { pool.found(slots([("a", 4), ("b", 3)])) }
+        #expect(pool.change(from: first, at: 1) == .grow(to: 7))
+        #expect(pool.change(from: try #require(pool.placement(at: 1)), at: 2) == nil)
+    }
+
     @Test("A run does not start with fewer slots than its smallest number of ranks")
     func tooFew() {
         #expect(pool([("a", 1)], minRanks: 2).placement(at: 0) == nil)
@@ -30,7 +41,7 @@ import Testing
         let pool = HostPool(
             slots([("a", 63)]), policy: .init(sizes: counts.map { .init(ranks: $0) }, growAfterSeconds: 0))
         let placement = try #require(pool.placement(at: 0))
-        #expect(pool.reasonForSpareSlots(beside: placement, at: 0)?.hasSuffix("busiest of 43") == true)
+        #expect(pool.reasonForSpareSlots(beside: placement, at: 0)?.contains("busiest of 43") == true)
     }
 
     @Test("A launch fits into the memory that its hosts have reported, or the run waits and says why")

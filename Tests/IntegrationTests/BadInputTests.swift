@@ -59,22 +59,21 @@ extension ProgramTests {
             let sandbox = try Sandbox()
             let outcome = try await entry.run(
                 sandbox,
-                ["distil.ration=5", "teacher.steps=many", "distil.ratio=0", "teacher.batch=30", "launch.ranks=8"])
+                ["distil.ration=5", "teacher.steps=many", "distil.ratio=0", "teacher.batch=30"])
             expectRefusal(
                 outcome, .badConfiguration, "did you mean distil.ratio?", "\"many\" is not a whole number",
                 "0 is outside 1 to 1000000", "30 is not divisible by teacher.microbatches (4)",
-                "8 ranks are more than distil.microbatches (4)",
-                lines: 7, in: sandbox)
+                lines: 4, in: sandbox)
         }
 
-        @Test("More ranks than microbatches are refused under mpirun")
-        func tooManyRanks() async throws {
+        @Test("Under mpirun, a refusal is said once, and ends all tasks")
+        func refusalUnderLauncher() async throws {
             let sandbox = try Sandbox()
-            let outcome = try await sandbox.runWorkers(ranks: 5, [])
+            let outcome = try await sandbox.runWorkers(ranks: 3, ["--set", "teacher.batch=30"])
             #expect(outcome.exitCode == DMDCoordination.ExitStatus.badConfiguration.rawValue)
-            #expect(outcome.complaints.count == 3, "\(outcome.errors)")
-            #expect(outcome.complaints.allSatisfy { $0.contains("5 ranks are more than") })
-            #expect(!FileManager.default.fileExists(atPath: sandbox.runFolder))
+            #expect(
+                outcome.complaints.count == 1 && outcome.errors.contains("30 is not divisible"), "\(outcome.errors)")
+            #expect(!FileManager.default.fileExists(atPath: sandbox.runFolder) && sandbox.liveProcesses.isEmpty)
         }
 
         @Test("A folder for saves on machines is refused if it cannot be made", arguments: [Entry.dmd2, .coordinator])

@@ -23,6 +23,30 @@ extension ProgramTests {
         }
 
         @Test(
+            "A stopped run has a report with its curves, and goes on with another ratio and more ranks than microbatches"
+        )
+        func otherSchedule() async throws {
+            let sandbox = try Sandbox()
+            let command = [
+                "run", sandbox.configuration, "--until=distil", "--set=teacher.steps=2",
+                "--set=distil.studentUpdates=40",
+            ]
+            let (first, run) = (try sandbox.start("dmd2", command), LiveRun(folder: sandbox.runFolder))
+            _ = try await run.reach("distil", step: 8)
+            kill(first.processIdentifier, SIGTERM)
+            #expect(try await sandbox.finish(first).exitCode == 75)
+            let report = try String(contentsOfFile: sandbox.path("run/report.html"), encoding: .utf8)
+            #expect(report.contains("stopped at step") && report.contains("<svg"))
+
+            let outcome = try await sandbox.run("dmd2", command + ["--set=distil.ratio=1", "--set=launch.ranks=5"])
+            #expect(
+                outcome.exitCode == 0 && outcome.errors.contains("distil has batches of 20 in 5"),
+                "\(outcome)")
+            #expect(!outcome.errors.contains("teacher has batches"))
+            #expect(try run.journal().ratioSchedules()["distil"]?.segments.map(\.ratio) == [3, 1])
+        }
+
+        @Test(
             "Under other launchers, only the first task starts a run",
             arguments: [["RANK", "WORLD_SIZE"], ["SLURM_PROCID", "SLURM_STEP_NUM_TASKS"], ["PMI_RANK", "PMI_SIZE"]])
         func others(variables: [String]) async throws {

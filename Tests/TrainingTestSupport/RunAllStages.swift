@@ -17,9 +17,10 @@ package func runAllStages(
             : nil
         let launchNumber = try communicator.broadcast(value: lead?.launchNumber ?? 0)
         let control: any ControlLink = lead ?? UnheardRank(launchNumber: launchNumber)
-        var lines: [String] = []
+        var (lines, cut) = ([String](), configuration)
+        let cuts = try BatchCuts(&cut, communicator)
         let worker = Worker(
-            configuration.job, communicator: communicator, control: control, printsWeightsHash: true,
+            cut.job, cuts: cuts, communicator: communicator, control: control, printsWeightsHash: true,
             upTo: last, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { lines.append($0) }
         _ = try worker.run()

@@ -197,21 +197,9 @@ struct ConfigurationFaultTests {
         #expect(found.first?.contains(fault) == true, "\(found)")
     }
 
-    @Test("Only the stages that a run has limit the number of its ranks")
-    func ranksOfStages() {
-        let points = "data: {source: mixture2d, resolution: 1, imageChannels: 2, classes: 1}\n" + mlp
-        let run = "\nlaunch: {ranks: 8}\ndistil: {microbatches: 8, ganWeight: 0}\nteacher: {microbatches: "
-        #expect(faults(points + run + "8}") == [])
-        #expect(faults(points + run + "4}").first?.contains("8 ranks are more than teacher.microbatches (4)") == true)
-    }
-
     @Test(
         "Values that do not fit together are named",
         arguments: [
-            (
-                "launch: {ranks: 8}\nteacher: {microbatches: 8}\nclassifier: {microbatches: 8}",
-                "8 ranks are more than distil.microbatches (4)"
-            ),
             (
                 "coordinator: {endpoint: 'tcp://0.0.0.0:*'}",
                 "coordinator.endpoint: endpoint 'tcp://0.0.0.0:*' lets other machines connect"

@@ -110,8 +110,8 @@ struct ConfigurationTests {
         #expect(moved.canonicalText == original.canonicalText)
 
         var changed = original
-        changed.distil.ratio = 10
-        #expect(changed.differences(from: original).map(\.description) == ["distil.ratio: 10 now, 5 before"])
+        changed.run.seed = 10
+        #expect(changed.differences(from: original).map(\.description) == ["run.seed: 10 now, 1 before"])
         #expect(changed.canonicalText != original.canonicalText)
     }
 }

@@ -190,30 +190,13 @@ extension RunConfiguration {
         }
     }
 
-    private static let microbatchRelations =
-        microbatchRelations(.teacher, batch: { $0.teacher.batch }, microbatches: { $0.teacher.microbatches })
-        + microbatchRelations(
-            .classifier, batch: { $0.classifier.batch }, microbatches: { $0.classifier.microbatches })
-        + microbatchRelations(.distil, batch: { $0.distil.batch }, microbatches: { $0.distil.microbatches })
-
-    private static func microbatchRelations(
-        _ stage: RunStage, batch: @escaping @Sendable (RunConfiguration) -> Int,
-        microbatches: @escaping @Sendable (RunConfiguration) -> Int
-    ) -> [ConfigurationRelation<Self>] {
-        let name = stage.rawValue
-        let batchIsWholeMicrobatches = ConfigurationRelation<Self>("\(name).batch", ["\(name).microbatches"]) {
-            let (batch, microbatches) = (batch($0), microbatches($0))
-            guard !batch.isMultiple(of: microbatches), StagePlan($0).contains(stage) else { return nil }
+    private static let microbatchRelations = [RunStage.teacher, .classifier, .distil].map { stage in
+        ConfigurationRelation<Self>("\(stage.rawValue).batch", ["\(stage.rawValue).microbatches"]) {
+            let cut = $0[cutOf: stage]
+            guard !cut.batch.isMultiple(of: cut.microbatches), StagePlan($0).contains(stage) else { return nil }
             return
-                "\(batch) is not divisible by \(name).microbatches (\(microbatches)); use a multiple of \(microbatches)"
+                "\(cut.batch) is not divisible by \(stage.rawValue).microbatches (\(cut.microbatches)); use a multiple of \(cut.microbatches)"
         }
-        let ranksFit = ConfigurationRelation<Self>("launch.ranks", ["\(name).microbatches"]) {
-            let (ranks, microbatches) = ($0.launch.ranks, microbatches($0))
-            guard ranks > microbatches, StagePlan($0).contains(stage) else { return nil }
-            return
-                "\(ranks) ranks\($0.launch.hostFile.isEmpty ? "" : " on the hosts") are more than \(name).microbatches (\(microbatches)); use at most \(microbatches) ranks or more microbatches"
-        }
-        return [batchIsWholeMicrobatches, ranksFit]
     }
 
     private static let headKeys = ["distil.headGroups", "distil.ganWeight"]

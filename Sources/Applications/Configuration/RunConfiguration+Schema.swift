@@ -276,7 +276,7 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey("teacher.batch", \.teacher.batch, .atLeast(1), "examples per batch, over all ranks"),
         ConfigurationKey(
             "teacher.microbatches", \.teacher.microbatches, .atLeast(1),
-            "number of parts into which a batch is split; each rank needs at least one",
+            "number of parts into which a batch is split; with more ranks, it is split anew",
             formerly: "teacher.shards"),
         ConfigurationKey(
             "teacher.optimizer", \.teacher.optimizer, .any,
@@ -337,7 +337,7 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey("classifier.batch", \.classifier.batch, .atLeast(1), "examples per batch, over all ranks"),
         ConfigurationKey(
             "classifier.microbatches", \.classifier.microbatches, .atLeast(1),
-            "number of parts into which a batch is split; each rank needs at least one",
+            "number of parts into which a batch is split; with more ranks, it is split anew",
             formerly: "classifier.shards"),
         ConfigurationKey("classifier.learningRate", \.classifier.learningRate, .positive, "AdamW learning rate"),
     ]
@@ -395,10 +395,11 @@ extension RunConfiguration: ConfigurationFile {
         ),
         ConfigurationKey(
             "distil.microbatches", \.distil.microbatches, .atLeast(1),
-            "number of parts into which a batch is split; each rank needs at least one", binding: .stage(.imitate),
+            "number of parts into which a batch is split; with more ranks, it is split anew", binding: .stage(.imitate),
             formerly: "distil.shards"),
         ConfigurationKey(
-            "distil.ratio", \.distil.ratio, .ratio, "critic updates per student update; auto = adapted during the run"),
+            "distil.ratio", \.distil.ratio, .ratio, "critic updates per student update; auto = adapted during the run",
+            binding: .never),
         ConfigurationKey(
             "distil.criticWarmupUpdates", \.distil.criticWarmupUpdates, .atLeast(0),
             "critic updates before the first student update"),

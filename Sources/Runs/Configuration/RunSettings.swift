@@ -42,7 +42,14 @@ package struct RunSettings: ConfigurationFile {
         changeable([
             ConfigurationKey(
                 "launch.ranks", \.launch.ranks, .atLeast(1),
-                "number of ranks (worker processes); the maximum if hosts come and go"),
+                "number of ranks (worker processes); the maximum if hosts come and go, unless launch.grows is true"),
+            ConfigurationKey(
+                "launch.grows", \.launch.grows, .any,
+                "true = use all slots of the hosts, also beyond launch.ranks; --hosts sets it"),
+            ConfigurationKey(
+                "launch.recuts", \.launch.recuts, .any,
+                "true = cut the batches anew for ranks that would share them unevenly, as after a loss; the weights then depend on the ranks"
+            ),
             ConfigurationKey(
                 "launch.minRanks", \.launch.minRanks, .atLeast(1),
                 "minimum number of ranks; with fewer slots, the run waits"),
@@ -188,6 +195,8 @@ package struct RunIdentity: Sendable, Equatable {
 package struct LaunchConfiguration: Sendable, Equatable {
     package var ranks = 2
     package var minRanks = 1
+    package var grows = false
+    package var recuts = false
     package var hostFile = ""
     package var discoveryScript = ""
     package var growAfterSeconds = 60.0

@@ -54,6 +54,7 @@ extension RunFolderLayout {
             run.configuration, run.choices, run.budget, run.journal, run.journal + "-journal", run.evaluation,
             run.evaluationTable, run.report, run.realExamples, run.network, run.kernels, run.graph, run.classes,
             run.dataFiles, run.coordinatorAddress, run.job, run.latents, run.nodeCheckpoints, run.ownKeys, run.programs,
+            run.batches,
         ]
         let final = finalName(of: name)
         return paths.contains("/" + final) || copyNames.contains(final) || final != name && isNameOfKeptRun(final)

@@ -54,6 +54,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var latents: String { path + "/latents" }
     /// The data's captions, encoded by pretrained text encoders.
     package var texts: String { path + "/texts" }
+    /// How the batches are cut, if more ranks have needed another cut than the configuration's.
+    package var batches: String { path + "/batches.json" }
     /// The shape of the networks.
     package var network: String { path + "/network.json" }
     /// The methods of the convolutions, if they were chosen by measurement.

@@ -127,7 +127,7 @@ package struct ReportContents: Sendable {
     package var facts: [Fact]
     package var events: [Event]
     /// Tells the reader whether the page can be sent on.
-    var privacyNote = "This page can show real examples, so keep it as private as your data."
+    package var privacyNote = "This page can show real examples, so keep it as private as your data."
 
     package init(
         title: String, runName: String, result: EvaluationSummary?, stages: [Stage], curves: [Curve], grids: [Grid],

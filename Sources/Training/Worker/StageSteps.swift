@@ -19,7 +19,11 @@ package final class StageSteps {
     package let reduction: GradientReduction
     private var agenda: Agenda { reduction.agenda }
     private let overlaps: Bool
-    private let clock: any LinkClock
+    private let link: any Link
+    private var clock: any LinkClock { link.clock }
+    private let mayBalance: Bool
+    /// ``microbatchSeconds`` of the steps since the last ``balance()``.
+    private var recentSeconds: [Double] = []
     /// The time in which this rank computed a microbatch of the last step, without waiting for others.
     package private(set) var microbatchSeconds = 0.0
     /// What all learning rates are multiplied by.
@@ -36,7 +40,10 @@ package final class StageSteps {
         let networks = stage.networks.map {
             SummedNetwork($0.optimizer, rankCount: link.machines.rankCount, metricCount: $0.metricNames.count)
         }
-        (self.stage, flushesSubnormals, clock) = (stage, run.flushesSubnormals, link.clock)
+        (self.stage, flushesSubnormals, self.link) = (stage, run.flushesSubnormals, link)
+        mayBalance =
+            link.machines.ranks.count > 1 && stage.microbatches > link.machines.rankCount
+            && run.launch.reduction == .stable
         reduction = GradientReduction(
             run.launch.reduction, of: networks, microbatchCount: stage.microbatches, link: link)
         // A device computes a pass in one piece.
@@ -66,8 +73,24 @@ package final class StageSteps {
         defer {
             microbatchSeconds =
                 max(0, clock.seconds - start - (agenda.seconds - spent)) / Double(reduction.ownMicrobatches.count)
+            if mayBalance { recentSeconds.append(microbatchSeconds) }
         }
         return try Subnormals.flushed(if: flushesSubnormals) { try compute(step, kind, next: next) }
+    }
+
+    /// Gives slower machines fewer microbatches, if that saves a twentieth of the time. Collective, and only after a step that has named no
+    /// next one. The median of a few steps ignores a pause, and the mean over a machine's ranks a call of the student that costs more.
+    package func balance() throws {
+        guard recentSeconds.count >= 4 else { return }
+        var measured = [Float](repeating: 0, count: link.machines.rankCount)
+        measured[link.rank] = Float(max(1e-9, recentSeconds.sorted()[recentSeconds.count / 2]))
+        recentSeconds = []
+        try measured.withUnsafeMutableBufferPointer { try link.perform(.allReduceSum($0)) }
+        let seconds = link.machines.ranks.flatMap { ranks in
+            repeatElement(Double(measured[ranks].reduce(0, +)) / Double(ranks.count), count: ranks.count)
+        }
+        let other = reduction.tree.balanced(seconds)
+        if other.busiestSeconds(seconds) < 0.95 * reduction.tree.busiestSeconds(seconds) { reduction.reassign(other) }
     }
 
     private func compute(_ step: Int, _ kind: StepKind, next: StepKind?) throws -> Metrics {

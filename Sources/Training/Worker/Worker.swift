@@ -33,15 +33,18 @@ package final class Worker {
     /// What this run does differently from runs on other data.
     var kind: any DataKind { job.kind }
     private let denoiser: Denoiser
+    private var cuts: BatchCuts
+    private var page: ProgressPage
 
     /// `nodeName` is the machine's name in the launch. Nil means its host name.
     package init(
-        _ job: Job, communicator: any Communicator, control: any ControlLink,
+        _ job: Job, cuts: BatchCuts = BatchCuts(), communicator: any Communicator, control: any ControlLink,
         nodeName: String? = nil, printsWeightsHash: Bool,
         upTo last: RunStage? = nil, endSaveRetry: SaveRetry = SaveRetry(), logger: Logger,
         announce: @escaping (String) -> Void
     ) {
         (self.job, configuration) = (job, job.kind.configuration)
+        (self.cuts, page) = (cuts, ProgressPage(job))
         self.communicator = communicator
         self.control = control
         self.nodeName = nodeName ?? ProcessInfo.processInfo.hostName
@@ -224,6 +227,7 @@ package final class Worker {
         let link = CommunicatorLink(communicator, try machines())
         let steps = StageSteps(stage, configuration, link: link)
         if !start.isComplete || !stage.isFinished(at: start.step, stopAfter: configuration.run.stopAfter) {
+            if let lead, let notice = try cuts.record(before: start.step, of: stage.name) { try lead.notice(notice) }
             try lead?.beginStage(declaration(of: stage, startStep: start.step))
             if start.step == 0 { try drawSamples(of: stage, steps, step: 0) }
             guard try train(stage, steps, state, nodes, bindings: bindings, from: start.step, watching()) else {
@@ -277,6 +281,7 @@ package final class Worker {
         while true {
             let window = try nextWindow(stage.name, from: step)
             try saver.advance(at: step)
+            try steps.balance()
             let kinds = window.kinds
             steps.rateFactor = Float(window.rateFactor ?? 1)
             for (index, kind) in kinds.enumerated() {
@@ -310,8 +315,9 @@ package final class Worker {
             }
             if window.stopsAtEnd {
                 try saver.finish()
-                return false
             }
+            if lead != nil { page.write(at: step, of: stage.name, isLast: window.stopsAtEnd) }
+            if window.stopsAtEnd { return false }
         }
     }
 

@@ -63,7 +63,8 @@ struct PlanCommand: ParsableCommand {
     }
 
     func run() throws {
-        let wanted = try RunConfiguration.load(path: config, overrides: overrides.assignments)
+        let given = try RunConfiguration.load(path: config, overrides: overrides.assignments)
+        let wanted = given.cut(forRanks: given.launch.ranks)
         // Measurements of another machine are about its processor, not about this one.
         let configuration = rates == nil && cluster.tflops == nil ? wanted.onThisProcessor : wanted
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes

@@ -50,8 +50,11 @@ struct RunCommand: AsyncParsableCommand {
         options.overrides.assignments += settings
         if let hosts {
             let slots = try HostFile(hosts).hosts().reduce(0) { $0 + $1.slots }
+            let grows = !options.overrides.assignments.contains { $0.hasPrefix("launch.ranks=") }
             options.overrides.assignments.insert(
-                contentsOf: ["launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))"], at: 0)
+                contentsOf: [
+                    "launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))", "launch.grows=\(grows)",
+                ], at: 0)
         }
         var run = SupervisedRun(path: config, options: options, last: lastStage.until)
         guard budget.minutes != nil else { return try await run.run() }
