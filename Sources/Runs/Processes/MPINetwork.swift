@@ -21,6 +21,14 @@ package enum MPINetwork {
         return Dictionary(uniqueKeysWithValues: parameters.map { ($0, list) })
     }
 
+    /// Returns the variables for a rank of somebody's mpirun, which knows no list of hosts. They leave out the bridges of containers and
+    /// virtual machines, unless somebody has configured Open MPI's networks.
+    package static func variablesWithoutBridges() -> [String: String] {
+        let bridges = NetworkInterface.all.map(\.name).filter { $0.starts(with: /docker|virbr|br-|podman|lxcbr/) }
+        guard !bridges.isEmpty, !isConfigured(mpirun: "mpirun") else { return [:] }
+        return ["OMPI_MCA_btl_tcp_if_exclude": (["lo"] + bridges).joined(separator: ",")]
+    }
+
     /// Explains why the ranks of these hosts cannot connect, and what to do about it.
     package static func explanation(of problem: String, hosts: [String]) -> String {
         let devices = NetworkInterface.all

@@ -28,6 +28,7 @@ from ._types import Data, PathName
 
 DIGEST_LENGTH = 16
 KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features", "samples": "teacher.samples"}
+TASK_NUMBERS = ("OMPI_COMM_WORLD_RANK", "PMI_RANK", "SLURM_PROCID", "RANK")
 OTHERS = {"data": "other data or conditions", "model": "another model or other weights"}
 
 
@@ -83,6 +84,8 @@ class Folder:
     @contextmanager
     def opened(cls, name: PathName | None, fresh: bool) -> Iterator[Folder]:
         """Locks the folder. What no run has begun with is removed again, and so is such a folder that nobody named."""
+        if name is None and any(os.environ.get(variable, "0") != "0" for variable in TASK_NUMBERS):
+            raise Error("each task of this launcher would train; call distil only in the first, or give each a folder")
         path = Path("runs" if name is None else name).absolute()
         if path.name == "run" and (path / "run.yaml").exists() and not (path / "run").exists():  # a Student's `run`
             path = path.parent
