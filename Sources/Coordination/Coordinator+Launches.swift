@@ -108,9 +108,16 @@ extension Coordinator {
 
     /// Gives hosts back at once, and takes more once they have been there for long enough.
     private mutating func resize(at now: Double) -> [Effect] {
-        guard supervisor.state == .running, lastSeen.phase != .evaluating, progress.scheduler != nil,
-            let change = hosts.change(from: placement, at: now)
-        else { return [] }
+        guard supervisor.state == .running, lastSeen.phase != .evaluating, progress.scheduler != nil else { return [] }
+        let wasWaiting = hosts.growthDelaySeconds != nil
+        guard let change = hosts.change(from: placement, at: now) else {
+            guard !wasWaiting, let seconds = hosts.growthDelaySeconds else { return [] }
+            return [
+                .announce(
+                    "there are more slots; the run grows if they stay for \(Int(min(seconds, 1e9))) s (launch.growAfterSeconds)"
+                )
+            ]
+        }
         let reason =
             switch change {
             case .shrink(let ranks): "fewer hosts: shrinking from \(placement.rankCount) to \(counted(ranks, "rank"))"

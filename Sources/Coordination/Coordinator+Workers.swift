@@ -114,7 +114,10 @@ extension Coordinator {
         switch message {
         case .beginStage(let declaration):
             let entries = progress.begin(declaration, launchNumber: launchNumber)
-            let begun = [Effect.reply(.stageBegun(stage: declaration.name))] + records(entries)
+            var begun = [Effect.reply(.stageBegun(stage: declaration.name))] + records(entries)
+            if !entries.isEmpty, !hasTrained, let line = progress.scheduler?.noteOnRatio {
+                begun.append(.announce(line))
+            }
             // A repeated message begins nothing.
             guard !entries.isEmpty,
                 let newest = checkpoints.discard(stage: declaration.name, after: declaration.startStep)

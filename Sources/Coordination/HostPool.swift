@@ -217,6 +217,9 @@ package struct HostPool: Equatable, Sendable {
         return now - since >= policy.growAfterSeconds ? .grow(to: available.rankCount) : nil
     }
 
+    /// The seconds for which new slots must stay, while the run waits for that.
+    var growthDelaySeconds: Double? { moreRanksSince.map { _ in policy.growAfterSeconds } }
+
     /// A launch has begun. The wait for more ranks starts again.
     package mutating func launched() { moreRanksSince = nil }
 

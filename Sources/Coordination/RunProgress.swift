@@ -286,7 +286,11 @@ package struct RunProgress: Sendable {
             }
             guard let segment = try scheduler?.setRatio(ratio) else { throw .noStudent }
             return (
-                .accepted(step: segment.firstStep, message: "ratio \(ratio) from step \(segment.firstStep) on"),
+                .accepted(
+                    step: segment.firstStep,
+                    message:
+                        "ratio \(ratio) from step \(segment.firstStep) on; \(name) now has \(scheduler?.endStep ?? 0) steps"
+                ),
                 [
                     .ratioChanged(stage: name, segment: segment),
                     .event(

@@ -149,6 +149,16 @@ package struct StepScheduler: Codable, Equatable, Sendable {
         return ratios?.setRatio(ratio, fromStep: max(declaration.startStep, last.firstStep))
     }
 
+    /// Says which ratio holds, if somebody has changed it since the stage began.
+    var noteOnRatio: String? {
+        guard control == nil, let ratios, ratios.segments.count > 1,
+            case .studentUpdates(_, let declared, _, _) = declaration.goal,
+            case let last = ratios.lastSegment, ratios.segments.contains(where: { $0.ratio != last.ratio })
+        else { return nil }
+        return "\(declaration.name) has the ratio \(last.ratio) from step \(last.firstStep) on, and so \(endStep) steps"
+            + (last.ratio == declared ? "" : "; dmd2 set has chosen it in place of distil.ratio \(declared)")
+    }
+
     /// Saves state after the first step not yet granted, and returns that number of completed steps. Throws the reason
     /// if this is not possible.
     package mutating func saveSoon() throws(StageRefusal) -> Int {

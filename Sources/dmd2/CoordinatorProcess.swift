@@ -155,7 +155,12 @@ struct Interrupts: Sendable {
             switch arrival.wish {
             case .stop:
                 let insist = arrival.number == SIGINT ? "; Ctrl-C again kills" : ""
-                await progress.note("stopping: finishing the granted steps and saving\(insist)")
+                let isCutShort = arrival.number == SIGTERM && Launcher()?.lendsRanks == true
+                await progress.note(
+                    isCutShort
+                        ? "mpirun ends the run, because a rank has failed or at a signal, and may leave no time to save (dmd2 stop does); "
+                            + "the same command continues from the last checkpoint"
+                        : "stopping: finishing the granted steps and saving\(insist)")
                 // This program does not ignore the signal that it got, so the process does not either.
                 kill(process, ignored.contains(SIGTERM) ? arrival.number : SIGTERM)
             case .kill:

@@ -404,7 +404,7 @@ import Testing
             effects == [
                 .record(.ratioChanged(stage: "distil", segment: segment)),
                 .record(.event(launchNumber: 5, .ratioSet(stage: "distil", step: 1, steps: 40, ratio: 10))),
-                .answer(.accepted(step: 1, message: "ratio 10 from step 1 on")),
+                .answer(.accepted(step: 1, message: "ratio 10 from step 1 on; distil now has 40 steps")),
             ])
         #expect(coordinator.status(at: 2).ratio == 5)
         #expect(coordinator.status(at: 2).pendingRatio?.ratio == 10)
@@ -435,7 +435,7 @@ import Testing
             answer(.setRatio(ratio: 7))
                 == "stage 'teacher' does not train a student; try again when the distillation has begun")
         begin()
-        #expect(answer(.setRatio(ratio: 7)) == "ratio 7 from step 0 on")
+        #expect(answer(.setRatio(ratio: 7))?.hasPrefix("ratio 7 from step 0 on; distil now has") == true)
         _ = tell(.beginStage(stage: Self.evaluation))
         #expect(answer(.setRatio(ratio: 7)) == "the distillation is over; set distil.ratio in a new run")
         #expect(answer(.checkpointNow) == "stage 'evaluate' trains nothing, so it has no checkpoint to save")

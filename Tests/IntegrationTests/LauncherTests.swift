@@ -42,7 +42,8 @@ extension ProgramTests {
             #expect(
                 outcome.exitCode == 0 && outcome.errors.contains("distil has batches of 20 in 5"),
                 "\(outcome)")
-            #expect(!outcome.errors.contains("teacher has batches"))
+            #expect(
+                !outcome.errors.contains("teacher has batches") && outcome.errors.contains("distil has the ratio 1"))
             #expect(try run.journal().ratioSchedules()["distil"]?.segments.map(\.ratio) == [3, 1])
         }
 

@@ -13,12 +13,13 @@ struct RunCommand: AsyncParsableCommand {
 
               dmd2 run events.csv --minutes 10
 
-            Under mpirun or srun, the run has a rank for each of their tasks:
-
-              mpirun -n 128 dmd2 run maps.nc --minutes 60
-
             Ctrl-C saves a checkpoint and stops the run with exit code 75. A second Ctrl-C kills the run. In \
             another terminal, dmd2 status, events and explain show the run, and dmd2 set, checkpoint and stop change it.
+
+            Under mpirun or srun, the run has a rank for each of their tasks. At Ctrl-C, mpirun leaves little time to save, so \
+            use dmd2 stop:
+
+              mpirun -n 128 dmd2 run maps.nc --minutes 60
             """)
 
     @Argument(help: "A configuration file, a name that dmd2 config lists, the folder of a run to continue, or data.")
@@ -164,7 +165,7 @@ struct RunEnding {
         if !stages.isEmpty {
             paragraphs.append(Rows.text(stages.map { ($0.stage, shortDuration(seconds: $0.seconds)) }))
         }
-        paragraphs.append(Rows.text(files.map { ("wrote", $0) }))
+        paragraphs.append(Rows.text(files(isComplete: events.endComplete).map { ("wrote", $0) }))
         return paragraphs.joined(separator: "\n\n")
     }
 
@@ -177,11 +178,13 @@ struct RunEnding {
         return nil
     }
 
-    private var files: [String] {
+    /// The evaluation of a run that was stopped is that of an earlier end.
+    private func files(isComplete: Bool) -> [String] {
         let layout = folder.layout
         let samples = (try? FileManager.default.contentsOfDirectory(atPath: layout.samples)) ?? []
         let images = samples.filter { $0.hasSuffix(".png") }.sorted().map { "\(layout.samples)/\($0)" }
-        return ([layout.evaluation, layout.report, layout.realExamples] + images + [layout.pairs, layout.journal])
+        let results = isComplete ? [layout.evaluation, layout.report, layout.realExamples] : [layout.report]
+        return (results + images + [layout.pairs, layout.journal])
             .filter(FileManager.default.fileExists(atPath:))
     }
 }
