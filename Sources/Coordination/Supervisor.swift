@@ -199,7 +199,8 @@ package struct Supervisor: Sendable {
         case .nothingToDrain:
             // An evaluation cannot change its ranks half-way. It finishes with those it has.
             if case .resizing = state { state = .running }
-            guard case .draining = state else { return [] }
+            // A launcher would take a killed rank for a failure.
+            guard case .draining = state, restartBudget != nil else { return [] }
             hasNothingToSave = true
             return reap(reason: "stopped", at: now)
         case .tick: return tick(at: now)

@@ -58,6 +58,20 @@ extension ProgramTests {
             #expect(!FileManager.default.fileExists(atPath: sandbox.runFolder))
         }
 
+        @Test("A stop with nothing to save is no failure for mpirun")
+        func stopInEvaluation() async throws {
+            let sandbox = try Sandbox()
+            let short = ["teacher.steps=2", "distil.studentUpdates=1", "evaluate.images=600"].map { "--set=" + $0 }
+            let tasks = try sandbox.start(tasks: 2, "dmd2", ["run", sandbox.configuration] + short)
+            try await eventually("the evaluation", seconds: 180) {
+                let stage = try LiveRun(folder: sandbox.runFolder).status()?.stage
+                return stage == "evaluate" || tasks.outcome != nil ? () : nil
+            }
+            _ = try await sandbox.run("dmd2", ["stop", sandbox.runFolder])
+            let outcome = try await sandbox.finish(tasks)
+            #expect(outcome.exitCode == 0 && !outcome.errors.contains("improperly"), "\(outcome)")
+        }
+
         @Test("What MPI_Init leaves in the environment does not reach our mpirun")
         func afterMPIInit() async throws {
             let sandbox = try Sandbox()

@@ -25,7 +25,9 @@ package struct RunFolder: Sendable {
         }
         guard let latest = Self.latest else {
             throw CommandFailure(
-                .unavailable, "no run under \(Self.parent)/; start one with dmd2 run CONFIG, or name a run's folder")
+                .unavailable,
+                "no run under \(Self.parent)/; wait if one is just starting, start one with dmd2 run CONFIG, or name a run's folder"
+            )
         }
         self = latest
     }
@@ -53,7 +55,9 @@ package struct RunFolder: Sendable {
         let live = all.filter { $0.liveCoordinator != nil }
         guard let run = live.first else {
             throw CommandFailure(
-                .unavailable, "no live run under \(parent)/; start one with dmd2 run CONFIG, or name a run")
+                .unavailable,
+                "no live run under \(parent)/; wait if one is just starting, start one with dmd2 run CONFIG, or name a run"
+            )
         }
         guard live.count == 1 else {
             let names = live.map(\.path).joined(separator: ", ")

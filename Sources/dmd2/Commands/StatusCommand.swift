@@ -31,7 +31,7 @@ struct StatusCommand: AsyncParsableCommand {
             let next =
                 try folder.hasCollapsed
                 ? "its training has collapsed; change a setting, and begin again: dmd2 run \(folder.path.pathForShell) --fresh --set KEY=VALUE"
-                : "the run is neither live nor finished; continue it with dmd2 run \(folder.path.pathForShell)"
+                : "the run is neither live nor finished; unless it is just starting, continue it with dmd2 run \(folder.path.pathForShell)"
             throw CommandFailure(.unavailable, "\(folder.path): \(next)")
         }
     }
