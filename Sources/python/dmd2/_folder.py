@@ -84,8 +84,10 @@ class Folder:
     @contextmanager
     def opened(cls, name: PathName | None, fresh: bool) -> Iterator[Folder]:
         """Locks the folder. What no run has begun with is removed again, and so is such a folder that nobody named."""
-        if name is None and any(os.environ.get(variable, "0") != "0" for variable in TASK_NUMBERS):
-            raise Error("each task of this launcher would train; call distil only in the first, or give each a folder")
+        is_later_task = any(os.environ.get(variable, "0") != "0" for variable in TASK_NUMBERS)
+        if name is None and is_later_task and os.environ.get("DMD2_OWN_RUN") != "1":
+            cure = "call distil only in the first, or for a run in each give it a folder or set DMD2_OWN_RUN=1"
+            raise Error(f"each task of this launcher would train; {cure}")
         path = Path("runs" if name is None else name).absolute()
         if path.name == "run" and (path / "run.yaml").exists() and not (path / "run").exists():  # a Student's `run`
             path = path.parent
