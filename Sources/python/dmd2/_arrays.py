@@ -1,6 +1,5 @@
 """Arrays of NumPy from whatever holds numbers, and the file in which `dmd2` gets them."""
 
-import importlib
 import numbers
 import re
 import unicodedata
@@ -11,7 +10,7 @@ from pathlib import Path
 import numpy as np
 
 from ._messages import Error
-from ._types import Array, Data
+from ._types import Array, Data, pandas, pyarrow
 
 
 def as_array(values: Data, name: str) -> Array:
@@ -54,8 +53,6 @@ def plain(values: Data, name: str) -> Array:
 
 
 def as_series(values: Data) -> Data:
-    import pandas
-
     if isinstance(values, (pandas.Series, pandas.Index, pandas.api.extensions.ExtensionArray)):
         return pandas.Series(values)
     if isinstance(values, (list, tuple)):
@@ -65,12 +62,10 @@ def as_series(values: Data) -> Data:
 
 def typed(column: Data, dtype: str) -> Data:
     """Another version of pandas, or one without pyarrow, may not know the type. The values are right without it."""
-    import pandas
-
     try:
         # pandas cannot parse Arrow's decimals, and takes its strings for others.
         if found := re.fullmatch(r"(string|decimal\d+)(?:\((.*)\))?\[pyarrow\]", dtype):
-            make = getattr(importlib.import_module("pyarrow"), found[1])
+            make = getattr(pyarrow, found[1])
             known = pandas.ArrowDtype(make(*map(int, re.findall(r"\d+", found[2] or ""))))
         else:
             known = pandas.api.types.pandas_dtype(dtype)

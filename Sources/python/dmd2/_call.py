@@ -97,7 +97,7 @@ class Call:
         return {name: part.reshape(-1, *self.arrays[name]) for name, part in zip(self.arrays, parts, strict=True)}
 
     def joined(self, arrays: Mapping[str, Data]) -> Data:
-        import torch
+        import torch  # the exporter traces this method, and may not follow the stand-in of _types
 
         if any(name not in arrays or list(arrays[name].shape[1:]) != sizes for name, sizes in self.arrays.items()):
             raise Error(f"an example consists of {self.arrays}; the model and the noise need a tensor for each")

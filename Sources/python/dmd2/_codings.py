@@ -13,7 +13,7 @@ import numpy as np
 from ._arrays import as_array, as_series, distinct, plain, typed
 from ._messages import BAD_DATA, Error, listed, warn
 from ._times import KINDS, Times, without_arrow
-from ._types import Array, Data
+from ._types import Array, Data, pandas
 from ._values import from_json, to_json
 
 # The limits of `dmd2`: see WordArray.swift.
@@ -126,8 +126,6 @@ class Classes:
             self.categories = [own for own in self.categories if repr(own) not in gone] + [RARE] * (joined == RARE)
 
     def _column(self, places: Array) -> Data:
-        import pandas
-
         def column(stored: list[Data]) -> Data:
             return typed(pandas.Series(list(map(from_json, stored)), dtype=object), self.dtype)
 
@@ -160,8 +158,6 @@ def coding_of_column(column: Data, name: str, has_model: bool, zoned: Sequence[t
 
     `zoned` are the times with zones that come before it in its table.
     """
-    import pandas
-
     filled, missing_count = without_arrow(column.dropna()), int(column.isna().sum())
     kind = pandas.api.types.infer_dtype(filled).removesuffix("64")
     if missing_count == len(column):

@@ -21,7 +21,7 @@ from ._guidance import Unconditional
 from ._messages import BAD_DATA, Error, listed, warn
 from ._nests import flattened
 from ._progress import shown
-from ._types import Array, Data, Module, PathName
+from ._types import Array, Data, Module, PathName, torch
 
 # The model is tried on at most so many examples.
 TRIAL_COUNT = 13
@@ -87,8 +87,6 @@ def check_module(model: Module) -> None:
             f"the model is a {type(model).__name__}; give a torch.nn.Module that holds the weights, such as the unet "
             "of a pipeline, or the path of an ONNX file"
         )
-    import torch
-
     if not hasattr(getattr(getattr(torch, "export", None), "Dim", None), "DYNAMIC"):
         raise Error(f"PyTorch {torch.__version__} cannot export the model; install 2.7 or newer")
 
@@ -97,8 +95,6 @@ def write_checked(
     model: Module, call: Call, examples: Examples, path: Path, unconditional: Data, prediction: str = ""
 ) -> tuple[Graph, Unconditional]:
     """Completes `call` by trials. The model and PyTorch's random numbers stay as they are."""
-    import torch
-
     inputs, names = examples.inputs(TRIAL_COUNT, call.conditions), [*call.conditions, *call.constants, *call.nests]
     none = Unconditional(unconditional, call.conditions, examples.arrays, names + Signature(model).order(names)[2:])
     with torch.random.fork_rng(devices=[]):
@@ -149,9 +145,7 @@ def _dropped_condition(model: Module, call: Call, arguments: tuple[Data, ...], s
 
 def write_features(features: Module, examples: Array, path: Path) -> Graph:
     """Exports a module or a function of PyTorch that takes a batch like `examples`."""
-    import torch
-
-    class Features(torch.nn.Module):
+    class Features(torch.nn.Module):  # type: ignore[name-defined]
         def __init__(self) -> None:
             super().__init__()
             self.function = features
@@ -177,8 +171,6 @@ def frozen_parameters(model: Module, graph: Graph) -> list[str]:
 
 
 def copy_for_export(model: Module) -> Module:
-    import torch
-
     # The older weight_norm keeps tensors that cannot be copied. Each call computes them again.
     computed = [x for part in model.modules() for x in vars(part).values() if torch.is_tensor(x) and not x.is_leaf]
     try:
@@ -199,8 +191,6 @@ def trial_arguments(
 
     It notes in `call` which result is the prediction, and if that has a variance.
     """
-    import torch
-
     def tensor(name: str, array: Array, batch: int) -> Data:
         if array.dtype.kind not in "biuf":
             raise Error(f"{name} has the type {array.dtype}; give the numbers that the model saw in training", BAD_DATA)
@@ -250,7 +240,6 @@ def write(
     model: Module, call: Call, arguments: tuple[Data, ...], path: Path, none: Mapping[str, Array] | None = None
 ) -> None:
     """`none` has what stands for no condition, for some of them."""
-    import torch
     from onnxscript import ir
 
     from ._complex import AsRealPairs
@@ -283,8 +272,6 @@ def write(
 
 def _exported(module: Module, arguments: tuple[Data, ...]) -> Data:
     """With a free batch size, if the module allows that."""
-    import torch
-
     free = torch.export.ShapesCollection()
     for given in arguments:
         free[given] = {0: torch.export.Dim.DYNAMIC}
@@ -299,8 +286,6 @@ def _exported(module: Module, arguments: tuple[Data, ...]) -> Data:
 
 def _check_repeats(model: Module, call: Call, arguments: tuple[Data, ...]) -> bool:
     """Raises if equal inputs give different outputs. Returns whether the model draws random numbers nevertheless."""
-    import torch
-
     def states() -> bytes:
         return pickle.dumps((torch.get_rng_state().numpy(), np.random.get_state(), random.getstate()))
 
@@ -319,9 +304,7 @@ def _check_repeats(model: Module, call: Call, arguments: tuple[Data, ...]) -> bo
 
 def _adapted(model: Module, call: Call, mode: Callable[[], Data]) -> Module:
     """A module that takes its inputs by position. It shares the model's tables, so the weights keep their names."""
-    import torch
-
-    class Adapter(torch.nn.Module):
+    class Adapter(torch.nn.Module):  # type: ignore[name-defined]
         def forward(self, *adapted: Data) -> Data:
             with mode():
                 return call(model, *adapted)

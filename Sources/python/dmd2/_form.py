@@ -15,7 +15,7 @@ from ._codings import CODINGS, Classes, Coding, Numbers, Plain
 from ._folder import read_json
 from ._messages import BAD_DATA, Error, listed, warn
 from ._nests import entries
-from ._types import Array, Data
+from ._types import Array, Data, pandas
 from ._values import from_json
 
 
@@ -64,8 +64,6 @@ class Form:
         fields = fields or [Field(name, name, Plain()) for name in arrays]
         if self.container != "frame":
             return {from_json(own.label): np.asanyarray(self._decoded(own, arrays[own.name])) for own in fields}
-        import pandas
-
         frame = pandas.DataFrame({own.name: self._decoded(own, arrays[own.name].ravel()) for own in fields})
         labels = pandas.Index([from_json(own.label) for own in fields], tupleize_cols=len(self.level_names) > 1)
         return frame.set_axis(labels.set_names(list(map(from_json, self.level_names))), axis="columns")

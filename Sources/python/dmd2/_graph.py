@@ -7,14 +7,13 @@ from pathlib import Path
 
 from ._call import Call
 from ._messages import BAD_DATA, Error
-from ._types import Array, Data
+from ._types import Array, Data, onnx
 
 CALL_KEY = "dmd2.call"
 
 
 class Graph:
     def __init__(self, path: Path) -> None:
-        import onnx
         from google.protobuf.message import DecodeError  # type: ignore[import-untyped, unused-ignore]
 
         try:
@@ -48,8 +47,6 @@ class Graph:
 
     def tensors(self) -> Iterator[tuple[str, Array]]:
         """The parameters, buffers and other tensors of the module, by their names there."""
-        import onnx
-
         for stored in self._graph.initializer:
             yield stored.name, onnx.numpy_helper.to_array(stored, str(self._folder))
 

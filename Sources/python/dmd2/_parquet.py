@@ -6,7 +6,7 @@ from pathlib import Path
 
 from ._inputs import is_path
 from ._messages import BAD_DATA, Error, listed
-from ._types import Data
+from ._types import Data, pandas
 
 
 def parquet_files(data: Data) -> list[str]:
@@ -28,7 +28,6 @@ def parquet_files(data: Data) -> list[str]:
 def read_parquet(data: Data, files: list[str]) -> Data:
     """Folders such as `region=north` give a column."""
     try:
-        import pandas
         from pyarrow.parquet import read_schema
 
         # The reader would take the columns of the first file, and drop others or fill them with gaps.

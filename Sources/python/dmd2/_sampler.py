@@ -12,13 +12,11 @@ from ._call import Call
 from ._graph import Graph
 from ._messages import Error, listed
 from ._nests import entries
-from ._types import Data, Module
+from ._types import Data, Module, torch
 
 
 def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph | None) -> None:
     """A module that was built anew also needs what was not trained, such as statistics and random frequencies."""
-    import torch
-
     def own(name: str, like: Data) -> Data:
         found = reduce(lambda part, key: getattr(part, key, None), name.split("."), model)
         if torch.is_tensor(found) and found.is_complex():
@@ -40,8 +38,6 @@ def load_weights(model: Module, trained: Mapping[str, Data], teacher: Graph | No
 
 def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[str]) -> Callable[..., Data]:
     """`order` has the conditions as their owner gave them, if that is known."""
-    import torch
-
     steps, baseline = json.loads(metadata["student.calls"]), json.loads(metadata.get("student.baseline", "null"))
     time_sizes, time_type = json.loads(metadata["student.timeSizes"]), getattr(torch, metadata["student.timeType"])
     waves, mask = json.loads(metadata["student.waves"]), json.loads(metadata.get("student.mask", "null"))
@@ -78,16 +74,12 @@ def sampler(model: Module, call: Call, metadata: Mapping[str, str], order: list[
 
 
 def like_in_training(condition: Data, noise: Data) -> Data:
-    import torch
-
     tensor = condition if torch.is_tensor(condition) else torch.tensor(np.asarray(condition))
     dtype = noise.dtype if tensor.is_floating_point() else torch.bool if tensor.dtype == torch.bool else torch.long
     return tensor.to(noise.device, dtype)
 
 
 def _side_by_side(conditions: Data) -> Data:
-    import torch
-
     return torch.cat([part.reshape(len(part), -1).float() for part in conditions], 1).contiguous()
 
 
@@ -116,8 +108,6 @@ def _completed(examples: Data, mask: Mapping[str, Any], conditions: Data) -> Dat
 
 
 def _guess(baseline: Mapping[str, Any], conditions: Data) -> Data:
-    import torch
-
     known = _side_by_side(conditions)
     grid, channels = baseline["grid"], []
     for c in baseline["channels"]:

@@ -13,7 +13,7 @@ from ._examples import Examples, is_constant, named_conditions
 from ._messages import BAD_DATA, Error, listed
 from ._programs import command
 from ._sampler import like_in_training
-from ._types import Array, Data
+from ._types import Array, Data, torch
 
 # A sampling function gets batches of this size.
 BATCH = 100
@@ -50,8 +50,6 @@ def drawn_by_owner(
     draw: Callable[..., Data], call: Call, examples: Examples, counts: range, minutes: float
 ) -> dict[str, Array]:
     """As many of the `counts` as the time allows, for conditions in random order."""
-    import torch
-
     order = np.resize(np.random.default_rng(0).permutation(len(examples)), counts.stop)
     batches: list[dict[str, Array]] = []
     end = time.monotonic() + 60 * minutes

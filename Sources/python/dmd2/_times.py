@@ -9,7 +9,7 @@ import numpy as np
 
 from ._arrays import as_series, typed
 from ._messages import BAD_DATA, Error, warn
-from ._types import Array, Data
+from ._types import Array, Data, pandas
 from ._values import from_json, to_json
 
 # By pandas' names for what a column holds.
@@ -33,8 +33,6 @@ class Times:
     @classmethod
     def of(cls, column: Data, kind: str, name: str, others: Sequence[tuple[Data, Times]]) -> Times:
         """It shares the clock of any of the `others` that is always before or after it, so that this still holds."""
-        import pandas
-
         own = without_arrow(column).dropna()
         zones = {
             str(time.tzinfo): time.tzinfo for time in (own if own.dtype == object else own[:1]) if kind == KINDS[0]
@@ -57,8 +55,6 @@ class Times:
         return coding
 
     def _zones(self) -> tuple[Data, Data]:
-        import pandas
-
         earlier = None if self.kind else getattr(pandas.api.types.pandas_dtype(self.dtype), "tz", None)
         return earlier or from_json(self.zone), earlier or from_json(self.clock)
 
@@ -77,8 +73,6 @@ class Times:
         return wall.mask(again, wall[again].dt.floor("h") + np.timedelta64(1, "h")).to_numpy()
 
     def _moments(self, column: Data) -> Data:
-        import pandas
-
         match self.kind:
             case None:
                 return typed(column, self.dtype)
@@ -96,8 +90,6 @@ class Times:
         return self.dtype.removeprefix("period[").removesuffix("]")
 
     def decode(self, array: Array) -> Data:
-        import pandas
-
         first, step = (pandas.Series([from_json(own)]).to_numpy() for own in (self.first, self.step))
         size = max(1, int(step.astype(f"m8[{np.datetime_data(array.dtype)[0]}]").view(np.int64)[0]))
         ticks = array.view(np.int64)

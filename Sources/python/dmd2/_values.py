@@ -9,7 +9,7 @@ import uuid
 import numpy as np
 
 from ._messages import warn
-from ._types import Data
+from ._types import Data, pandas
 
 
 def to_json(value: Data) -> Data:
@@ -63,8 +63,6 @@ def from_json(stored: Data) -> Data:
         case "tzutc" | "tzlocal" | "tzfile" | "tzoffset":
             make = getattr(importlib.import_module("dateutil.tz"), "gettz" if kind == "tzfile" else kind)
             return make(*[None] * (kind == "tzoffset"), *parts)
-    import pandas
-
     if kind == "Period":
         return pandas.Period(ordinal=parts[0], freq=parts[1])
     return {"Timestamp": pandas.Timestamp, "Timedelta": pandas.Timedelta, "Interval": pandas.Interval}[kind](*parts)
