@@ -27,15 +27,11 @@ class Examples:
     arrays: dict[str, Array] = field(default_factory=dict)
     # Arguments of the model that are the same for all examples.
     constants: dict[str, Data] = field(default_factory=dict)
-    # Those of a table, as they were given.
+    # The arrays or columns as they were given.
     columns: dict[str, Data] = field(default_factory=dict)
 
     def __len__(self) -> int:
         return len(self.arrays[self.value_names[0]])
-
-    def add(self, own: Field, values: Data) -> None:
-        self.form.fields.append(own)
-        self.arrays[own.name] = own.coding.encode(values, own.name)
 
     def are_stored_in(self, folder: Path) -> bool:
         """True if f0eca60 made that folder of this table, with other codings and without times that are objects."""
@@ -78,20 +74,20 @@ def read_examples(data: Data, conditions: Data, arguments: Sequence[str] = (), h
             data = data.to_pandas()
         except ImportError as failure:
             raise Error(f"a {type(data).__name__} is read through pandas and pyarrow; install them") from failure
-    if isinstance(data, Mapping) and isinstance(conditions, Mapping) and conditions.keys().isdisjoint(data):
-        arrays = {name: part for name, part in conditions.items() if not is_constant(part)}
-        examples = _of_table({**data, **arrays}, list(arrays), has_model)
-        examples.constants = {name: part for name, part in conditions.items() if name not in arrays}
-    elif isinstance(data, Mapping) or hasattr(data, "columns") and hasattr(data, "items"):
-        examples = _of_table(data, column_labels(conditions), has_model)
-    else:
+    is_frame = hasattr(data, "columns") and hasattr(data, "items")
+    form = Form("dictionary" if isinstance(data, Mapping) else "frame" if is_frame else "array")
+    if form.container == "array":
         values, *others = _parts(data)
         if others and conditions is not None:
             raise Error("the items of the data set have conditions already; leave the others out, or give arrays")
-        examples = _of_array(values, named_conditions(others or conditions, arguments), has_model)
-    if not examples.value_names or 0 in map(len, examples.arrays.values()):
-        raise Error("the data have nothing to learn: no rows, or no usable column that is not a condition", BAD_DATA)
-    return examples
+        data, conditions = {"values": values}, named_conditions(others or conditions, arguments)
+        if "values" in conditions:
+            raise Error("`values` is the name of the examples; give the condition another")
+    elif is_frame or not isinstance(conditions, Mapping) or conditions.keys() & data.keys():
+        return _of_table(data, column_labels(conditions), Examples(form), has_model)
+    constants = {name: part for name, part in conditions.items() if is_constant(part)}
+    arrays = {name: part for name, part in conditions.items() if name not in constants}
+    return _of_table({**data, **arrays}, list(arrays), Examples(form, constants=constants), has_model)
 
 
 def column_labels(conditions: Data) -> list[Data]:
@@ -134,22 +130,10 @@ def _parts(data: Data) -> list[Data]:
     return [data if hasattr(data, "iloc") else as_array(data, "data")]
 
 
-def _of_array(values: Data, conditions: dict[str, Data], has_model: bool) -> Examples:
-    if "values" in conditions:
-        raise Error("`values` is the name of the examples; give the condition another")
-    constants = {name: part for name, part in conditions.items() if is_constant(part)}
-    parts = {"values": values} | {name: part for name, part in conditions.items() if name not in constants}
-    names = array_names(parts)
-    examples = Examples(Form("array", conditions=names[1:]), constants=constants)
-    for name, (label, part) in zip(names, parts.items(), strict=True):
-        examples.add(Field(name, label, coding_of_array(part, name, has_model)), part)
-    return examples
-
-
-def _of_table(table: Data, conditions: list[Data], has_model: bool) -> Examples:
-    labels, is_frame = list(table), not isinstance(table, Mapping)
-    names = array_names(labels)
-    form = Form("frame" if is_frame else "dictionary")
+def _of_table(table: Data, conditions: list[Data], examples: Examples, has_model: bool) -> Examples:
+    """Fills the `examples` with the columns of a frame, or the arrays of a dictionary."""
+    form, labels = examples.form, list(table)
+    names, is_frame = array_names(labels), form.container == "frame"
     for condition in conditions:
         found = [name for name, label in zip(names, labels, strict=True) if str(label) == str(condition)]
         if len(found) != 1 or found[0] in form.conditions:
@@ -162,7 +146,7 @@ def _of_table(table: Data, conditions: list[Data], has_model: bool) -> Examples:
         form.level_names = list(map(to_json, table.columns.names))
         if levels := [name for name in table.index.names if name is not None]:
             warn(f"left out the index {listed(levels)}; reset_index() makes it a column")
-    examples, zoned = Examples(form), list[tuple[Data, Times]]()
+    zoned: list[tuple[Data, Times]] = []
     for name, (label, values) in zip(names, table.items(), strict=True):
         examples.columns[name] = values
         try:
@@ -172,9 +156,12 @@ def _of_table(table: Data, conditions: list[Data], has_model: bool) -> Examples:
             else:
                 coding = coding_of_array(values, name, has_model)
         except Unlearnable as reason:
-            if has_model or name in form.conditions:
+            if has_model or name in form.conditions or form.container == "array":
                 raise
             warn(f"left out: {reason}")
         else:
-            examples.add(Field(name, to_json(label), coding), values)
+            form.fields.append(Field(name, to_json(label), coding))
+            examples.arrays[name] = coding.encode(values, name)
+    if not examples.value_names or 0 in map(len, examples.arrays.values()):
+        raise Error("the data have nothing to learn: no rows, or no usable column that is not a condition", BAD_DATA)
     return examples
