@@ -54,10 +54,10 @@ class Numbers:
     decimals: int | None = None
 
     def encode(self, values: Data, name: str) -> Array:
-        if self.decimals is not None:
-            return np.asarray(as_series(values).astype(float))
-        if str(getattr(values, "dtype", None)) == self.dtype:
-            with suppress(TypeError, ValueError):  # dmd2 names what is no number
+        with suppress(TypeError, ValueError):  # dmd2 names what is no number
+            if self.decimals is not None:
+                return np.asarray(as_series(values).astype(float))
+            if str(getattr(values, "dtype", None)) == self.dtype:
                 filled = values.astype(float) if getattr(values, "hasnans", False) else values
                 return np.atleast_1d(np.asarray(filled, self.stored_dtype))
         return plain(values, name)
@@ -146,8 +146,7 @@ def coding_of_array(values: Data, name: str, has_model: bool) -> Coding:
     array = as_array(values, name)
     is_categorical = str(getattr(values, "dtype", None)) == "category"
     if array.ndim == 1 and (is_categorical or array.dtype.kind in "OMm"):
-        with suppress(ImportError):
-            return coding_of_column(as_series(values), name, has_model)
+        return coding_of_column(as_series(values), name, has_model)
     if array.dtype == object and array.size != len(np.atleast_1d(array)):
         raise Error(f"{name} has other objects than numbers; give a table with words as a data frame of pandas")
     return Plain(array.dtype.name if array.dtype.kind in "biuf" else None, np.ma.isMaskedArray(array))
@@ -163,12 +162,12 @@ def coding_of_column(column: Data, name: str, has_model: bool, zoned: Sequence[t
     if missing_count == len(column):
         raise Unlearnable(f"the column {name} is empty", BAD_DATA)
     if kind in KINDS and not has_model:
-        return Times.of(column, kind, name, zoned)
+        return Times.of(column.infer_objects() if kind == "period" else column, kind, name, zoned)
     if kind not in ("integer", "floating", "mixed-integer-float", "decimal", "boolean"):
         return _coding_of_objects(column, name, has_model)
     # float64 would round such numbers to others.
     is_long = kind == "integer" and max(int(filled.max()), -int(filled.min())) > 2**53
-    are_codes = is_long and not has_model and _are_few_classes(column.nunique(), len(column))
+    are_codes = is_long and not has_model and (count := column.nunique()) <= FEW_CLASSES and _are_classes(column, count)
     if are_codes or missing_count and kind == "boolean":
         return _coding_of_objects(column, name, has_model)
     if missing_count and has_model:
@@ -199,7 +198,7 @@ def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
         codes = list(map(to_json, values))
         if not all(isinstance(code, (int, float)) for code in codes):
             raise Error(f"{name} has {listed(values, 3)}; give the numbers that the model saw in training", BAD_DATA)
-    elif _are_few_classes(len(values), len(column)) or _are_many_classes(column):
+    elif _are_classes(column, len(values)):
         codes = distinct("(missing)" if x is None else str(x).replace("\0", "").strip()[:80] or '""' for x in values)
     elif categories is not None and column.cat.ordered:
         warn(
@@ -219,15 +218,11 @@ def _coding_of_objects(column: Data, name: str, has_model: bool) -> Coding:
     return Classes(str(categories.dtype), stored, codes, list(map(to_json, categories)), bool(column.cat.ordered))
 
 
-def _are_few_classes(value_count: int, row_count: int) -> bool:
-    return value_count <= FEW_CLASSES and (row_count < 20 or 2 * value_count <= row_count)
-
-
-def _are_many_classes(column: Data) -> bool:
-    """At most a fifth of the filled cells may be unique."""
+def _are_classes(column: Data, value_count: int) -> bool:
+    """If they are many, at most a fifth of the filled cells may be unique."""
     counts = np.bincount(column.dropna().factorize()[0])
-    is_short = len(counts) + column.hasnans <= min(MOST_CLASSES, len(column) // 2)
-    return bool(is_short and 5 * (counts == 1).sum() <= counts.sum())
+    are_repeated = value_count <= MOST_CLASSES and (len(column) < 20 or 2 * value_count <= len(column))
+    return are_repeated and (value_count <= FEW_CLASSES or 5 * (counts == 1).sum() <= counts.sum())
 
 
 def _factorized(column: Data) -> tuple[Array, list[Data]]:

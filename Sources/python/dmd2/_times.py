@@ -77,17 +77,13 @@ class Times:
             case None:
                 return typed(column, self.dtype)
             case "period":
-                return pandas.Series(pandas.PeriodIndex(column, freq=self._frequency)).dt.to_timestamp()
+                return column.astype(self.dtype).dt.to_timestamp()
             case "date":
                 return pandas.Series(np.array(column.astype(object).where(column.notna(), None).tolist(), "M8[s]"))
             case "time" | "timedelta":
                 return pandas.to_timedelta(column.map(str, na_action="ignore") if self.kind == "time" else column)
         has_zone = column.notna().any() and pandas.Timestamp(column.dropna().iloc[0]).tz is not None
         return pandas.to_datetime(column, utc=bool(has_zone and self.zone), format="mixed")
-
-    @property
-    def _frequency(self) -> str:
-        return self.dtype.removeprefix("period[").removesuffix("]")
 
     def decode(self, array: Array) -> Data:
         first, step = (pandas.Series([from_json(own)]).to_numpy() for own in (self.first, self.step))
@@ -100,8 +96,6 @@ class Times:
         zone, clock = self._zones()
         if zone is not None:
             times = _in_zone(times, clock).dt.tz_convert(zone)
-        if self.kind == "period":
-            return times.dt.to_period(self._frequency)
         if self.kind in ("date", "time"):
             objects = times.dt.date if self.kind == "date" else (times + pandas.Timestamp(0)).dt.time
             times = objects.astype(object).where(times.notna(), None)
