@@ -13,7 +13,7 @@ import numpy as np
 from ._arrays import array_names, as_array
 from ._codings import Unlearnable, coding_of_array, coding_of_column
 from ._form import Field, Form, by_name, in_order
-from ._messages import BAD_DATA, Error, listed, warn
+from ._messages import BAD_DATA, Error, explained, listed, warn
 from ._times import Times
 from ._types import Array, Data
 from ._values import to_json
@@ -70,10 +70,8 @@ class Examples:
 def read_examples(data: Data, conditions: Data, arguments: Sequence[str] = (), has_model: bool = False) -> Examples:
     """Conditions without names are called like the model's `arguments`."""
     if hasattr(data, "to_pandas") and (hasattr(data, "column_names") or hasattr(data, "columns")):
-        try:
+        with explained(f"a {type(data).__name__} is read through pyarrow", ImportError, cure="install it"):
             data = data.to_pandas()
-        except ImportError as failure:
-            raise Error(f"a {type(data).__name__} is read through pandas and pyarrow; install them") from failure
     is_frame = hasattr(data, "columns") and hasattr(data, "items")
     form = Form("dictionary" if isinstance(data, Mapping) else "frame" if is_frame else "array")
     if form.container == "array":

@@ -18,7 +18,7 @@ from ._call import MARK, NESTING, Call, Signature
 from ._examples import Examples, named_conditions, read_examples
 from ._graph import CALL_KEY, Graph
 from ._guidance import Unconditional
-from ._messages import BAD_DATA, Error, listed, warn
+from ._messages import BAD_DATA, Error, explained, listed, warn
 from ._nests import flattened
 from ._progress import shown
 from ._types import Array, Data, Module, PathName, torch
@@ -134,12 +134,10 @@ def _dropped_condition(model: Module, call: Call, arguments: tuple[Data, ...], s
         return not all(first.allclose(other, rtol=0, atol=0, equal_nan=True) for other in others)
 
     cure = "wrap the model in a small module in which a value such as the label -1 stands for no condition"
-    try:
+    with explained(f"the model cannot be tried with unconditional={switch}", Exception, cure=cure):
         for place, name in enumerate(call.conditions, 2):
             if arguments[place].dtype.is_signed and is_read(place, {}) and not is_read(place, switch):
                 return name
-    except Exception as failure:  # of the user's code
-        raise Error(f"the model cannot be tried with unconditional={switch}: {failure}; {cure}") from failure
     raise Error(f"with unconditional={switch}, the model drops none of its conditions; correct that, or {cure}")
 
 
@@ -154,10 +152,8 @@ def write_features(features: Module, examples: Array, path: Path) -> Graph:
             return self.function(batch)
 
     module, batch = copy_for_export(Features()), torch.from_numpy(np.array(examples, "float32", order="C"))
-    try:
+    with explained(f"features(examples) fails for a tensor of the sizes {list(batch.shape)}", Exception):
         module(batch.clone())
-    except Exception as failure:  # of the user's code
-        raise Error(f"features(examples) fails for a tensor of the sizes {list(batch.shape)}: {failure}") from failure
     write(module, Call([]), (batch,), path)
     return Graph(path)
 
@@ -173,13 +169,9 @@ def frozen_parameters(model: Module, graph: Graph) -> list[str]:
 def copy_for_export(model: Module) -> Module:
     # The older weight_norm keeps tensors that cannot be copied. Each call computes them again.
     computed = [x for part in model.modules() for x in vars(part).values() if torch.is_tensor(x) and not x.is_leaf]
-    try:
+    cure = f"give the inner network, such as one of {listed(name for name, _ in model.named_children())}"
+    with explained(f"the {type(model).__name__} cannot be copied for the export", Exception, cure=cure):
         own = copy.deepcopy(model, {id(x): x.detach() for x in computed}).cpu().float()
-    except Exception as failure:  # of the user's code
-        inner = listed(name for name, _ in model.named_children())
-        raise Error(
-            f"the {type(model).__name__} cannot be copied ({failure}); give the inner network, such as one of {inner}"
-        ) from failure
     own.eval()
     return own
 
@@ -264,10 +256,8 @@ def write(
     for condition, array in (none or {}).items():
         name = f"unconditional.{program.model.graph.inputs[2 + call.conditions.index(condition)].name}"
         program.model.graph.register_initializer(ir.Value(name=name, const_value=ir.tensor(array, name=name)))
-    try:
+    with explained(f"cannot write {path}", OSError):
         program.save(path, external_data=True)
-    except OSError as failure:
-        raise Error(f"cannot write {path}: {failure.strerror}") from failure
 
 
 def _exported(module: Module, arguments: tuple[Data, ...]) -> Data:

@@ -23,7 +23,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from ._messages import BAD_DATA, UNUSABLE_FOLDER, Error
+from ._messages import BAD_DATA, UNUSABLE_FOLDER, Error, explained
 from ._types import Data, PathName
 
 DIGEST_LENGTH = 16
@@ -42,10 +42,8 @@ def recorded(run: Path, key: str) -> str:
 
 def read_json(path: Path) -> Data:
     """None if there is no such file."""
-    try:
+    with explained(f"{path} is damaged", ValueError, cure="restore it from a copy of the run", code=BAD_DATA):
         return json.loads(path.read_bytes()) if path.exists() else None
-    except ValueError as failure:
-        raise Error(f"{path} is damaged; restore it from a copy of the run", BAD_DATA) from failure
 
 
 def stored_input(run: Path, kind: str) -> Path | None:
@@ -91,12 +89,10 @@ class Folder:
         path = Path("runs" if name is None else name).absolute()
         if path.name == "run" and (path / "run.yaml").exists() and not (path / "run").exists():  # a Student's `run`
             path = path.parent
-        try:
+        with explained(f"cannot make {path}", OSError, cure="name another folder", code=UNUSABLE_FOLDER):
             path.mkdir(parents=True, exist_ok=True)
             if name is None:
                 path = Path(tempfile.mkdtemp(prefix=time.strftime("%Y-%m-%d-%H%M-"), dir=path))
-        except OSError as failure:
-            raise Error(f"cannot make {path}: {failure.strerror}; name another folder", UNUSABLE_FOLDER) from failure
         with _locked(path):
             folder = cls(path, fresh)
             try:
@@ -111,11 +107,9 @@ class Folder:
     @contextmanager
     def draft(self) -> Iterator[Path]:
         """A temporary folder on the same disk."""
-        try:
+        with explained(f"cannot write to {self.path}", OSError, cure="name another folder", code=UNUSABLE_FOLDER):
             with tempfile.TemporaryDirectory(prefix=".draft-", dir=self.path) as temporary:
                 yield Path(temporary)
-        except OSError as failure:
-            raise Error(f"cannot write to {self.path}: {failure}; name another folder", UNUSABLE_FOLDER) from failure
 
     def keep(self, draft: Path, kind: str, digest: str) -> Path:
         """Gives the files of a draft their lasting place, unless a run continues that began with others."""
@@ -138,5 +132,4 @@ class Folder:
     @property
     def first_keys(self) -> list[str]:
         """The keys that were set by the call whose run continues."""
-        record = self.run / "choices.json"
-        return json.loads(record.read_text()).get("givenKeys", []) if self.continues and record.exists() else []
+        return (read_json(self.run / "choices.json") or {}).get("givenKeys", []) if self.continues else []

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ._call import Call
-from ._messages import BAD_DATA, Error
+from ._messages import BAD_DATA, explained
 from ._types import Array, Data, onnx
 
 CALL_KEY = "dmd2.call"
@@ -16,10 +16,8 @@ class Graph:
     def __init__(self, path: Path) -> None:
         from google.protobuf.message import DecodeError  # type: ignore[import-untyped, unused-ignore]
 
-        try:
+        with explained(f"cannot read {path} as an ONNX file", OSError, DecodeError, code=BAD_DATA):
             model = onnx.load(path, load_external_data=False)
-        except (OSError, DecodeError) as failure:
-            raise Error(f"cannot read {path} as an ONNX file: {failure}", BAD_DATA) from failure
         self._graph, self._folder = model.graph, path.parent
         calls = [Call(**json.loads(entry.value)) for entry in model.metadata_props if entry.key == CALL_KEY]
         # How the module was called for the export. Other exporters pass all inputs by position.

@@ -2,7 +2,8 @@
 
 import inspect
 import warnings
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 
 
 class Error(RuntimeError):
@@ -14,6 +15,16 @@ class Error(RuntimeError):
 
 
 BAD_DATA, UNUSABLE_FOLDER = 65, 73
+
+
+@contextmanager
+def explained(problem: str, *kinds: type[Exception], cure: str = "", code: int = 2) -> Iterator[None]:
+    """Turns failures of these kinds into an `Error` with their reason. The user's own code can raise any kind."""
+    try:
+        yield
+    except kinds as failure:
+        reason = getattr(failure, "strerror", None) or failure
+        raise Error(f"{problem}: {reason}" + (cure and f"; {cure}"), code) from failure
 
 
 def warn(text: str) -> None:

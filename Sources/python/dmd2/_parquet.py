@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 
 from ._inputs import is_path
-from ._messages import BAD_DATA, Error, listed
+from ._messages import BAD_DATA, Error, explained, listed
 from ._types import Data, pandas
 
 
@@ -27,9 +27,10 @@ def parquet_files(data: Data) -> list[str]:
 
 def read_parquet(data: Data, files: list[str]) -> Data:
     """Folders such as `region=north` give a column."""
-    try:
+    with explained("a Parquet file is read through pyarrow", ImportError, cure="install it"):
         from pyarrow.parquet import read_schema
-
+    kinds = OSError, ImportError, ValueError, TypeError, NotImplementedError
+    with explained(f"{listed(files, 3)} cannot be read as Parquet", *kinds, code=BAD_DATA):
         # The reader would take the columns of the first file, and drop others or fill them with gaps.
         columns = [{name for name in read_schema(file).names if not name.startswith("__index")} for file in files]
         for file, own in zip(files, columns, strict=True):
@@ -39,7 +40,3 @@ def read_parquet(data: Data, files: list[str]) -> Data:
             return pandas.read_parquet(data)
         above = {name.split("=")[0] for name in os.path.commonprefix(files).split("/")[:-1] if "=" in name}
         return pandas.read_parquet(files).drop(columns=list(above - columns[0]))
-    except ImportError as failure:
-        raise Error("a Parquet file is read through pandas and pyarrow; install them") from failure
-    except (OSError, ValueError, TypeError, NotImplementedError) as failure:
-        raise Error(f"{listed(files, 3)} cannot be read as Parquet: {failure}", BAD_DATA) from failure

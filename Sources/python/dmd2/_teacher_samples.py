@@ -10,7 +10,7 @@ import numpy as np
 from ._arrays import as_array, save
 from ._call import Call
 from ._examples import Examples, is_constant, named_conditions
-from ._messages import BAD_DATA, Error, listed
+from ._messages import BAD_DATA, Error, explained, listed
 from ._programs import command
 from ._sampler import like_in_training
 from ._types import Array, Data, torch
@@ -61,10 +61,8 @@ def drawn_by_owner(
             rows = order[first : first + BATCH]
             noises = [torch.randn(len(rows), *sizes) for sizes in examples.sizes.values()]
             conditions = [like_in_training(examples.arrays[name][rows], noises[0]) for name in examples.form.conditions]
-            try:
+            with explained(f"samples({listed(['noise', *examples.form.conditions])}) fails", Exception):
                 samples = draw(*noises, *call.arguments(conditions, {})[0])
-            except Exception as failure:  # of the user's code
-                raise Error(f"samples({listed(['noise', *examples.form.conditions])}) fails: {failure}") from failure
             batches.append(with_conditions(samples, examples, rows))
     return {name: np.concatenate([batch[name] for batch in batches]) for name in batches[0]}
 

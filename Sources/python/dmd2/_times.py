@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from ._arrays import as_series, typed
-from ._messages import BAD_DATA, Error, warn
+from ._messages import BAD_DATA, explained, warn
 from ._types import Array, Data, pandas
 from ._values import from_json, to_json
 
@@ -59,10 +59,8 @@ class Times:
         return earlier or from_json(self.zone), earlier or from_json(self.clock)
 
     def encode(self, values: Data, name: str) -> Array:
-        try:
+        with explained(f"{name} takes times such as {from_json(self.first)}", TypeError, ValueError, code=BAD_DATA):
             times = self._moments(without_arrow(as_series(values)))
-        except (TypeError, ValueError) as failure:
-            raise Error(f"{name} takes times such as {from_json(self.first)}: {failure}", BAD_DATA) from failure
         zone, clock = self._zones()
         if zone is None:
             return (times.dt.tz_localize(None) if getattr(times.dtype, "tz", None) else times).to_numpy()
