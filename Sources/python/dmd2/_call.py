@@ -1,7 +1,5 @@
 """How a PyTorch module is called: which of its arguments get the noisy example, the time and each condition."""
 
-from __future__ import annotations
-
 import inspect
 import math
 from collections.abc import Iterable, Mapping, Sequence

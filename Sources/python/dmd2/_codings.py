@@ -1,7 +1,5 @@
 """How an array or a column becomes numbers or words for `dmd2`, and how samples get its type and values back."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Reads data that are in memory: arrays, tensors, tables and data sets."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
