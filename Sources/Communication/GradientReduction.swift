@@ -58,8 +58,8 @@ package final class GradientReduction {
     private var routes: Routes
     /// For each network, the ranges whose squares this rank sums, and how many each rank has.
     private let pieces: [(own: [Range<Int>], counts: [Int])]
-    private var free: [Storage]
-    private var staging: Tensor
+    private var free: [Storage] = []
+    private var staging = Tensor(Storage(unpooled: 0), offset: 0, shape: Shape(0))
 
     /// A sum over some microbatches.
     private typealias PartialSum = (storage: Storage, values: ParameterValues)
@@ -92,11 +92,8 @@ package final class GradientReduction {
             return (all[rank], all.map(\.count))
         }
         orders = networks.map { $0.ownership.buckets.indices.reversed() }
-        let buffers = ReductionBuffers(
-            mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, link.machines, tree)
-        free = (0..<buffers.sumCount).map { _ in Storage(unpooled: buffers.sumLength) }
-        staging = Tensor(Storage(unpooled: buffers.stagingLength), offset: 0, shape: Shape(buffers.stagingLength))
-        self.buffers = buffers
+        buffers = ReductionBuffers(mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, machines, tree)
+        allocateBuffers()
     }
 
     /// Shares the same microbatches in another way, which changes no bit of a `stable` sum. Nothing may be under way.
@@ -105,6 +102,11 @@ package final class GradientReduction {
             agenda.isEmpty && tree.microbatchCount == self.tree.microbatchCount, "GradientReduction: reassigned")
         (self.tree, routes) = (tree, Routes(rank: rank, machines, tree))
         buffers = ReductionBuffers(mode, of: networks.map { ($0.ownership, $0.rounding) }, rank: rank, machines, tree)
+        allocateBuffers()
+    }
+
+    /// Those that are there already stay.
+    private func allocateBuffers() {
         while free.count < buffers.sumCount { free.append(Storage(unpooled: buffers.sumLength)) }
         if staging.count < buffers.stagingLength {
             staging = Tensor(Storage(unpooled: buffers.stagingLength), offset: 0, shape: Shape(buffers.stagingLength))

@@ -151,7 +151,7 @@ package struct StepScheduler: Codable, Equatable, Sendable {
 
     /// Says which ratio holds, if somebody has changed it since the stage began.
     var noteOnRatio: String? {
-        guard control == nil, let ratios, ratios.segments.count > 1,
+        guard control == nil, let ratios,
             case .studentUpdates(_, let declared, _, _) = declaration.goal,
             case let last = ratios.lastSegment, ratios.segments.contains(where: { $0.ratio != last.ratio })
         else { return nil }

@@ -128,13 +128,8 @@ package enum Sizes {
 
     /// False if, in some stage, too many ranks would wait for those that have a microbatch more.
     package static func keepsRanksBusy(_ run: RunConfiguration) -> Bool {
-        let (ranks, plan) = (run.launch.ranks, StagePlan(run))
-        let stages: [RunStage: Int] = [
-            .teacher: run.teacher.microbatches, .classifier: run.classifier.microbatches,
-            .distil: run.distil.microbatches,
-        ]
-        return stages.filter { plan.contains($0.key) }.values.allSatisfy {
-            $0 >= ranks && Double($0) >= leastBusyShare * Double(multiple(of: ranks, atLeast: $0))
+        BatchCut.stages.filter(StagePlan(run).contains).map { run[cutOf: $0] }.allSatisfy {
+            $0.microbatches >= run.launch.ranks && $0.keepsBusy(ranks: run.launch.ranks)
         }
     }
 

@@ -25,10 +25,9 @@ struct LentRanks {
         TerminationSignals.ignore()
         Launcher.unbind()
         if let mark = environment[Launcher.waiting] { unlink(mark) }
-        // Reading another process's memory is forbidden in most containers.
-        let defaults = ["OMPI_MCA_btl_vader_single_copy_mechanism": "none", "OMPI_MCA_smsc": "^cma"]
-        for (name, value) in Array(defaults) + (launcher.spansMachines ? MPINetwork.variablesWithoutBridges() : [:]) {
-            setenv(name, value, 0)
+        for (name, value) in MPIProgram.withoutSingleCopy { setenv("OMPI_MCA_\(name)", value, 0) }
+        if launcher.spansMachines {
+            for (name, value) in MPINetwork.variablesWithoutBridges() { setenv(name, value, 0) }
         }
         communicator = try MPICommunicator()
         guard communicator.size == launcher.taskCount else {

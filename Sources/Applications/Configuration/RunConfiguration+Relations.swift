@@ -190,7 +190,7 @@ extension RunConfiguration {
         }
     }
 
-    private static let microbatchRelations = [RunStage.teacher, .classifier, .distil].map { stage in
+    private static let microbatchRelations = BatchCut.stages.map { stage in
         ConfigurationRelation<Self>("\(stage.rawValue).batch", ["\(stage.rawValue).microbatches"]) {
             let cut = $0[cutOf: stage]
             guard !cut.batch.isMultiple(of: cut.microbatches), StagePlan($0).contains(stage) else { return nil }

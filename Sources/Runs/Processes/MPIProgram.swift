@@ -104,6 +104,11 @@ package enum MPIProgramError: ErrorWithExitStatus, Equatable {
 }
 
 extension MPIProgram {
+    /// Reading another process's memory is forbidden in most containers. Open MPI 4 and 5 each ignore the other's parameter.
+    package static let withoutSingleCopy = [
+        (name: "btl_vader_single_copy_mechanism", value: "none"), (name: "smsc", value: "^cma"),
+    ]
+
     /// The arguments before the program, for one process for each rank.
     package func arguments(_ placement: RankPlacement) -> [String] {
         let hosts = placement.hosts.isEmpty ? nil : placement.description
@@ -117,8 +122,7 @@ extension MPIProgram {
         // Binding would put all threads of a rank on one core. We count the slots ourselves, so mpirun must not.
         arguments += ["--oversubscribe", "--bind-to", "none"]
         if geteuid() == 0 { arguments.append("--allow-run-as-root") }
-        // Reading another process's memory is forbidden in most containers.
-        arguments += hasPRRTE ? ["--mca", "smsc", "^cma"] : ["--mca", "btl_vader_single_copy_mechanism", "none"]
+        arguments += Self.withoutSingleCopy.flatMap { ["--mca", $0.name, $0.value] }
         // Ranks of one machine need only shared memory. With TCP, each would listen on all interfaces.
         if hosts == nil, getenv("OMPI_MCA_btl") == nil {
             arguments += ["--mca", "btl", hasPRRTE ? "self,sm" : "self,vader"]

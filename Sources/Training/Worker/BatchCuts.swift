@@ -9,19 +9,21 @@ import Foundation
 package struct BatchCut: Codable, Equatable, Sendable {
     package let batch: Int, microbatches: Int
 
+    /// The stages that have a cut of their own.
+    package static let stages = [RunStage.teacher, .classifier, .distil]
+
     /// Smaller parts waste most of a core, and some losses compare the examples of a part.
     private static let leastPart = 4
 
     package init(batch: Int, microbatches: Int) { (self.batch, self.microbatches) = (batch, microbatches) }
 
-    /// The share of the ranks' time that must be work.
-    private static let leastBusyShare = 0.85
+    /// False if the ranks would wait for more than a tenth of their time, for those that have a microbatch more.
+    package func keepsBusy(ranks: Int) -> Bool { 10 * microbatches >= 9 * ((microbatches + ranks - 1) / ranks * ranks) }
 
     /// A cut with a part for each rank, if this one has too few, or with `evenly` if it leaves many ranks waiting. Its batch is larger
     /// only as far as that needs.
     package func fitted(toRanks ranks: Int, evenly: Bool = false) -> Self {
-        let busyShare = Double(microbatches) / Double((microbatches + ranks - 1) / ranks * ranks)
-        guard ranks > microbatches || evenly && busyShare < Self.leastBusyShare else { return self }
+        guard ranks > microbatches || evenly && !keepsBusy(ranks: ranks) else { return self }
         let part = max((batch + ranks - 1) / ranks, min(batch / microbatches, Self.leastPart))
         return Self(batch: part * ranks, microbatches: ranks)
     }
@@ -50,7 +52,7 @@ package struct BatchCuts: Sendable {
             found.values.allSatisfy({ $0.used.microbatches > 0 && $0.used.batch >= $0.used.microbatches })
         else { throw CommandFailure(.badData, "\(path) is damaged; remove it, and the run cuts its batches anew") }
         recorded = found
-        for stage in [RunStage.teacher, .classifier, .distil] {
+        for stage in BatchCut.stages {
             let (configured, earlier) = (configuration[cutOf: stage], recorded[stage.rawValue])
             let last = earlier.flatMap { $0.configured == configured ? $0.used : nil } ?? configured
             let recuts = configuration.launch.recuts
@@ -93,7 +95,7 @@ extension RunConfiguration {
 
     /// What so many ranks make of it.
     package func cut(forRanks ranks: Int) -> Self {
-        [RunStage.teacher, .classifier, .distil].reduce(into: self) {
+        BatchCut.stages.reduce(into: self) {
             $0[cutOf: $1] = $0[cutOf: $1].fitted(toRanks: ranks, evenly: launch.recuts)
         }
     }

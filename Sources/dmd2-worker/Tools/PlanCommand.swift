@@ -64,7 +64,9 @@ struct PlanCommand: ParsableCommand {
 
     func run() throws {
         let given = try RunConfiguration.load(path: config, overrides: overrides.assignments)
-        let wanted = given.cut(forRanks: given.launch.ranks)
+        let listed = ranks.flatMap(CountList.init)?.counts
+        // A run keeps the cut of its largest launch.
+        let wanted = given.cut(forRanks: max(given.launch.ranks, listed?.max() ?? 1))
         // Measurements of another machine are about its processor, not about this one.
         let configuration = rates == nil && cluster.tflops == nil ? wanted.onThisProcessor : wanted
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
@@ -79,7 +81,7 @@ struct PlanCommand: ParsableCommand {
             if let shortage { throw shortage }
             return
         }
-        let counts = try rankCounts(configuration)
+        let counts = listed ?? usualRankCounts(configuration)
         let threads = configuration.launch.threadsPerRank
         // A described machine has the cores for its ranks.
         let cores = self.cores ?? (cluster.tflops == nil ? ThisMachine.coreCount : threads * (ranksPerNode ?? 1))
@@ -109,24 +111,10 @@ struct PlanCommand: ParsableCommand {
         }
     }
 
-    /// The launches to forecast; none may have more ranks than a stage has microbatches.
-    private func rankCounts(_ configuration: RunConfiguration) throws -> [Int] {
-        let plan = StagePlan(configuration)
-        let limits = [
-            (stage: RunStage.teacher, microbatches: configuration.teacher.microbatches),
-            (.classifier, configuration.classifier.microbatches), (.distil, configuration.distil.microbatches),
-        ].filter { plan.contains($0.stage) }
-        let most = limits.map(\.microbatches).min() ?? 1
-        if let counts = ranks.flatMap(CountList.init)?.counts {
-            if let count = counts.first(where: { $0 > most }) {
-                throw CommandFailure(
-                    .usage,
-                    "\(count) ranks are more than the \(most) microbatches of a batch: use fewer ranks, or raise "
-                        + limits.filter { $0.microbatches < count }.map { "\($0.stage.rawValue).microbatches" }
-                        .joined(separator: ", "))
-            }
-            return counts
-        }
+    /// None has more ranks than a stage has microbatches.
+    private func usualRankCounts(_ configuration: RunConfiguration) -> [Int] {
+        let stages = BatchCut.stages.filter(StagePlan(configuration).contains)
+        let most = stages.map { configuration[cutOf: $0].microbatches }.min() ?? 1
         let powers = sequence(first: 1) { 2 * $0 }.prefix { $0 <= most }
         return Set(powers + [configuration.launch.ranks]).sorted()
     }
