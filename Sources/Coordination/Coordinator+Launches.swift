@@ -106,11 +106,21 @@ extension Coordinator {
         return [note(.hostsUnknown(reason: reason)), .log(line), .announce(line)]
     }
 
-    /// Gives hosts back at once, and takes more once they have been there for long enough.
+    /// Gives hosts back at once, leaves out a slow one, and takes more once they have been there for long enough.
     private mutating func resize(at now: Double) -> [Effect] {
         guard supervisor.state == .running, lastSeen.phase != .evaluating, progress.scheduler != nil else { return [] }
-        let wasWaiting = hosts.growthDelaySeconds != nil
-        guard let change = hosts.change(from: placement, at: now) else {
+        if let slowRank, let host = placement.host(ofRank: slowRank.rank),
+            hosts.leaveOut(host, slowdown: slowRank.slowdown, of: placement, at: now)
+        {
+            return resize(because: "\(host) is so slow that the run is faster without it", at: now)
+        }
+        let (wasWaiting, slots) = (hosts.growthDelaySeconds != nil, placement.slotCount)
+        switch hosts.change(from: placement, at: now) {
+        case .shrink(let new):
+            return resize(because: "fewer hosts: shrinking from \(slots) to \(counted(new, "slot"))", at: now)
+        case .grow(let new):
+            return resize(because: "more hosts: growing from \(slots) to \(counted(new, "slot"))", at: now)
+        case nil:
             guard !wasWaiting, let seconds = hosts.growthDelaySeconds else { return [] }
             return [
                 .announce(
@@ -118,11 +128,9 @@ extension Coordinator {
                 )
             ]
         }
-        let reason =
-            switch change {
-            case .shrink(let ranks): "fewer hosts: shrinking from \(placement.rankCount) to \(counted(ranks, "rank"))"
-            case .grow(let ranks): "more hosts: growing from \(placement.rankCount) to \(counted(ranks, "rank"))"
-            }
+    }
+
+    private mutating func resize(because reason: String, at now: Double) -> [Effect] {
         progress.drain(launchNumber: launchNumber)
         return [note(.resize(reason: reason)), .log(reason)] + supervise(.resizeWanted(reason: reason), at: now)
     }
@@ -158,7 +166,7 @@ extension Coordinator {
     }
 
     private mutating func launch(_ launchNumber: Int, on placement: RankPlacement, at now: Double) -> [Effect] {
-        let news = news(of: placement, replacing: self.placement, at: now)
+        let news = [news(of: placement, replacing: self.placement, at: now), placement.noteOnTurns].compactMap(\.self)
         self.placement = placement
         hosts.launched()
         launchedHere = true
@@ -176,7 +184,7 @@ extension Coordinator {
                 .launchStarted(
                     ranks: placement.rankCount, hosts: placement.description, restartsUsed: supervisor.restartsUsed)),
             .log("launch \(launchNumber): launching \(counted(placement.rankCount, "rank"))\(place)"),
-        ] + (news.map { [.announce("launch \(launchNumber): \($0)")] } ?? [])
+        ] + news.map { .announce("launch \(launchNumber): \($0)") }
     }
 
     /// What to announce about a launch: why there is another one, and which hosts are left out. Nil if nothing is new.
@@ -185,7 +193,7 @@ extension Coordinator {
     {
         let spare = hosts.reasonForSpareSlots(beside: placement, at: now)
         guard let cause = supervisor.lastCause else {
-            guard placement.rankCount < hosts.maxRanks else { return nil }
+            guard placement.rankCount < hosts.maxRanks, placement.sharedSlots == nil else { return nil }
             let ranks = "\(placement.rankCount) of \(counted(hosts.maxRanks, "rank"))"
             return "only \(ranks), because \(spare ?? "the hosts have no more slots")"
         }

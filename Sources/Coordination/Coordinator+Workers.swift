@@ -83,7 +83,7 @@ extension Coordinator {
     private mutating func comparePaces(at now: Double) -> [Effect] {
         stragglers.note(microbatchSeconds: membership.members.compactMapValues(\.heartbeat.microbatchSeconds), at: now)
         guard placement.hosts.count > 1, let slowRank, slowHosts.insert(slowRank.host).inserted else { return [] }
-        let line = "\(slowRank); look for other work on that machine, or take it off the list of hosts"
+        let line = "\(slowRank); look for other work on that machine"
         return [note(.notice(text: line)), .announce(line)]
     }
 
@@ -114,6 +114,7 @@ extension Coordinator {
         switch message {
         case .beginStage(let declaration):
             let entries = progress.begin(declaration, launchNumber: launchNumber)
+            hosts.trains(on: placement)
             var begun = [Effect.reply(.stageBegun(stage: declaration.name))] + records(entries)
             if !entries.isEmpty, !hasTrained, let line = progress.scheduler?.noteOnRatio {
                 begun.append(.announce(line))

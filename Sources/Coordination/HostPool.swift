@@ -4,6 +4,9 @@
 /// once, changes nothing. Hosts that have been there longer come first and keep the low ranks. A host that was lost, or
 /// that caused two failures, is quarantined. The quarantine doubles with each failure and halves with each success. It
 /// is shorter if the run cannot continue without the host. Times are seconds on a monotonic clock.
+///
+/// With fewer slots than microbatches, some ranks would compute one more while the others wait. If that is slower, the run has more ranks
+/// than slots instead, and they take turns.
 package struct HostPool: Equatable, Sendable {
     /// The limits for the number of ranks, and the wait before a restart for more of them.
     package struct Policy: Equatable, Sendable {
@@ -15,6 +18,8 @@ package struct HostPool: Equatable, Sendable {
         package var givenBytes: Int?
         /// True if hosts with more slots than the largest of the `sizes` get a rank in each.
         package var growsBeyond = false
+        /// The parts of a batch; nil if ranks must not take turns.
+        package var microbatches: Int?
         /// The seconds for which more ranks must have been possible before the run is restarted for them.
         package var growAfterSeconds: Double
 
@@ -28,7 +33,7 @@ package struct HostPool: Equatable, Sendable {
         }
     }
 
-    /// Why ranks should move.
+    /// Why ranks should move, and how many slots they will use.
     package enum Change: Equatable, Sendable {
         /// The run must give back hosts or slots at once.
         case shrink(to: Int)
@@ -44,6 +49,12 @@ package struct HostPool: Equatable, Sendable {
     package static let shareWithoutOthers = 1.0 / 6
     /// Failures that lead to quarantine. The loss of the host itself does so at once.
     package static let strikesToQuarantine = 2
+    /// A slow host is tried again after this time, seconds.
+    package static let slowQuarantineSeconds = 1800.0
+    /// Turns, and leaving out a slow host, must shorten a step to this share of its time.
+    private static let worthwhileShare = 0.9
+    /// A new cut changes the bits of the weights, so it needs this many slots for each microbatch.
+    private static let slotsForNewCut = 1.05
 
     private struct Host: Equatable {
         let name: String
@@ -60,7 +71,7 @@ package struct HostPool: Equatable, Sendable {
         var neededFrom = -Double.infinity
     }
 
-    private let policy: Policy
+    private var policy: Policy
     private let isListed: Bool
     private var hosts: [Host]
     private var moreRanksSince: Double?
@@ -129,25 +140,60 @@ package struct HostPool: Equatable, Sendable {
         if let index = hosts.firstIndex(where: { $0.name == name }) { body(&hosts[index]) }
     }
 
-    /// The hosts of the largest launch for which they have slots and memory; nil if there is none.
+    /// A launch trains. If it has more ranks than there were microbatches, it has one for each from now on.
+    package mutating func trains(on placement: RankPlacement) {
+        policy.microbatches = policy.microbatches.map { max($0, placement.rankCount) }
+    }
+
+    /// Quarantines a host that needs `slowdown` times as long as the others for a microbatch, if steps are shorter without it. The
+    /// ranks move microbatches away from it by themselves, but each keeps one.
+    package mutating func leaveOut(_ name: String, slowdown: Double, of current: RankPlacement, at now: Double) -> Bool
+    {
+        guard let microbatches = policy.microbatches,
+            let other = fastest(on: trusted(at: now).filter { $0.name != name }),
+            other.stepTime(microbatches: microbatches) < Self.worthwhileShare * slowdown * current.crowding
+        else { return false }
+        change(name) { ($0.quarantinedUntil, $0.neededFrom) = (now + Self.slowQuarantineSeconds, now) }
+        return true
+    }
+
+    /// The hosts of the fastest launch for which they have slots and memory; nil if there is none.
     ///
     /// Hosts in quarantine come last, in the order in which it ends. Only as many of them are used as any launch needs.
     package func placement(at now: Double) -> RankPlacement? {
         guard isListed else { return RankPlacement(ranksHere: maxRanks) }
         let doubtful = hosts.filter { $0.quarantinedUntil > now && $0.neededFrom <= now }
             .sorted { $0.quarantinedUntil < $1.quarantinedUntil }
-        for count in 0...doubtful.count {
-            let usable = trusted(at: now) + doubtful.prefix(count)
-            let slots = usable.reduce(0) { $0 + room(on: $1, for: policy.sizes.last) }
-            // More ranks need no more memory each.
-            let all = policy.sizes.suffix(policy.growsBeyond && slots > maxRanks ? 1 : 0).map {
-                LaunchSize(ranks: slots, rankBytes: $0.rankBytes)
-            }
-            for size in all + policy.sizes.reversed() {
-                if let placement = place(size, on: usable) { return placement }
-            }
+        return (0...doubtful.count).lazy.compactMap { fastest(on: trusted(at: now) + doubtful.prefix($0)) }.first
+    }
+
+    private func fastest(on hosts: [Host]) -> RankPlacement? {
+        for size in sizes(on: hosts).reversed() {
+            if let plain = place(size, on: hosts) { return inTurns(on: hosts, insteadOf: plain, size) ?? plain }
         }
         return nil
+    }
+
+    private func sizes(on hosts: [Host]) -> [LaunchSize] {
+        guard policy.growsBeyond, let largest = policy.sizes.last else { return policy.sizes }
+        var most = hosts.reduce(0) { $0 + room(on: $1, for: largest) }
+        if let cut = policy.microbatches, Double(most) < Self.slotsForNewCut * Double(cut) { most = min(most, cut) }
+        // More ranks need no more memory each.
+        return most > largest.ranks
+            ? policy.sizes + [LaunchSize(ranks: most, rankBytes: largest.rankBytes)]
+            : policy.sizes.filter { $0.ranks <= most }
+    }
+
+    /// So many ranks that the busiest has one microbatch less than in `plain`; nil unless they fit and are faster.
+    private func inTurns(on hosts: [Host], insteadOf plain: RankPlacement, _ size: LaunchSize) -> RankPlacement? {
+        guard let microbatches = policy.microbatches, microbatches > plain.rankCount else { return nil }
+        let each = (microbatches - 1) / plain.rankCount
+        let ranks = (microbatches + each - 1) / each
+        guard ranks > hosts.reduce(0, { $0 + $1.slots }), ranks <= maxRanks || policy.growsBeyond else { return nil }
+        let turns = RankPlacement(ranks: ranks, sharing: hosts.map { HostSlots(name: $0.name, slots: $0.slots) })
+        let fits = zip(turns.hosts, hosts).allSatisfy { $0.slots <= roomInMemory(on: $1, for: size) }
+        let share = turns.stepTime(microbatches: microbatches) / plain.stepTime(microbatches: microbatches)
+        return fits && share < Self.worthwhileShare ? turns : nil
     }
 
     private func place(_ size: LaunchSize, on hosts: [Host]) -> RankPlacement? {
@@ -166,7 +212,11 @@ package struct HostPool: Equatable, Sendable {
 
     /// The ranks of such a launch that a host can take.
     private func room(on host: Host, for size: LaunchSize?) -> Int {
-        min(host.slots, bytes(of: host) / max(1, size?.rankBytes ?? 0))
+        min(host.slots, roomInMemory(on: host, for: size))
+    }
+
+    private func roomInMemory(on host: Host, for size: LaunchSize?) -> Int {
+        bytes(of: host) / max(1, size?.rankBytes ?? 0)
     }
 
     /// What the run waits for while there is no ``placement(at:)``.
@@ -200,21 +250,22 @@ package struct HostPool: Equatable, Sendable {
         guard isListed else { return nil }
         let available = placement(at: now)
         let size = policy.sizes.last { $0.ranks <= current.rankCount }
-        let isOverfull = current.hosts.contains { used in
-            (hosts.first { $0.name == used.name }.map { room(on: $0, for: size) } ?? 0) < used.slots
+        let isOverfull = zip(current.hosts, current.sharedSlots ?? current.hosts.map(\.slots)).contains { used, slots in
+            guard let host = hosts.first(where: { $0.name == used.name }) else { return true }
+            return host.slots < slots || roomInMemory(on: host, for: size) < used.slots
         }
         if isOverfull {
             moreRanksSince = nil
             // Too few slots are left: the run is saved, and waits.
-            return .shrink(to: available?.rankCount ?? 0)
+            return .shrink(to: available?.slotCount ?? 0)
         }
-        guard let available, available.rankCount > current.rankCount else {
+        guard let available, available.slotCount > current.slotCount else {
             moreRanksSince = nil
             return nil
         }
         let since = moreRanksSince ?? now
         moreRanksSince = since
-        return now - since >= policy.growAfterSeconds ? .grow(to: available.rankCount) : nil
+        return now - since >= policy.growAfterSeconds ? .grow(to: available.slotCount) : nil
     }
 
     /// The seconds for which new slots must stay, while the run waits for that.

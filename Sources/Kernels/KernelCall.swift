@@ -110,6 +110,7 @@ func kernel(
     computed: () -> Void
 ) {
     if KernelCall.areTraced { return KernelCall.note(call(), traced) }
+    CoreTurns.ofProcess?.wait()
     let timer = OperationProfile.start(kind)
     defer { timer.stop() }
     computed()

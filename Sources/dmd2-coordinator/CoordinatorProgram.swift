@@ -80,6 +80,7 @@ struct CoordinatorProgram: ~Copyable {
         let launch = configuration.launch
         var policy = HostPool.Policy(sizes: plan.sizes, growAfterSeconds: launch.growAfterSeconds)
         policy.growsBeyond = launch.grows
+        policy.microbatches = plan.microbatches
         if launch.memoryGiB > 0 { policy.givenBytes = launch.memoryBytes }
         // A login node says nothing about the others.
         if hosts?.contains(where: { ThisMachine.answers(to: $0.name) }) == true {

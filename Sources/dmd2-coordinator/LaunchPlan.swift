@@ -8,6 +8,8 @@ struct LaunchPlan: Sendable {
     let mpirun: MPIProgram?
     /// From the fewest ranks to the most.
     let sizes: [LaunchSize]
+    /// See ``HostPool/Policy/microbatches``.
+    let microbatches: Int?
     /// This program's file, which also runs as the monitor. It is looked up once, because it may be replaced while it
     /// runs.
     let monitor: String
@@ -17,7 +19,7 @@ struct LaunchPlan: Sendable {
 
     /// Finds mpirun and the worker beside this program. Throws an `MPIProgramError` or `CommandFailure`.
     init(configuration: RunSettings, _ check: RunCheck, lender: Launcher?, workerArguments: [String]) throws {
-        (settings, sizes) = (configuration.launch, check.sizes)
+        (settings, sizes, microbatches) = (configuration.launch, check.sizes, check.microbatches)
         self.workerArguments = workerArguments
         mpirun = lender == nil ? try MPIProgram(settings.mpirun, library: check.mpiLibrary) : nil
         monitor = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
@@ -85,7 +87,7 @@ struct LaunchPlan: Sendable {
             ControlEnvironment.endpoint: endpoint, ControlEnvironment.launchNumber: "\(launchNumber)",
             ControlEnvironment.formerLaunchNumber: "\(launchNumber)", ControlEnvironment.hosts: placement.description,
             "OMP_NUM_THREADS": "\(settings.threadsPerRank)", Niceness.variable: "\(Niceness.own)",
-            ControlEnvironment.restart: isRestart ? "1" : "0",
+            ControlEnvironment.restart: isRestart ? "1" : "0", ControlEnvironment.crowding: "\(placement.crowding)",
             // This overrules any ``CoreBinding`` in the login scripts of other machines.
             "OMP_PROC_BIND": "false",
         ]

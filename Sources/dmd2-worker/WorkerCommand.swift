@@ -59,6 +59,7 @@ struct WorkerCommand: ParsableCommand {
             fresh: ControlEnvironment.hasCoordinator || options.run.beginsAgain(given))
         var configuration = lengths.configuration
         ThreadPool.configure(threadCount: configuration.launch.threadsPerRank)
+        CoreTurns.ofProcess = turns
         try configuration.launch.deviceChoice.start(programs: RunFolderLayout(configuration.run.folder).programs)
         let isOfMany = ControlEnvironment.hasCoordinator && MPICommunicator.isLaunched
         let communicator: any Communicator = isOfMany ? try lent ?? MPICommunicator() : SelfCommunicator()
@@ -109,6 +110,15 @@ struct WorkerCommand: ParsableCommand {
     /// A launch may have another number of ranks than the configuration.
     private var launchedRankOverride: [String] {
         ProcessInfo.processInfo.environment["OMPI_COMM_WORLD_SIZE"].map { ["launch.ranks=\($0)"] } ?? []
+    }
+
+    /// Nil if each rank has a slot of its own.
+    private var turns: CoreTurns? {
+        func number(_ name: String) -> Double? { ProcessInfo.processInfo.environment[name].flatMap(Double.init) }
+        guard let crowding = number(ControlEnvironment.crowding), crowding > 1,
+            let rank = number("OMPI_COMM_WORLD_LOCAL_RANK"), let count = number("OMPI_COMM_WORLD_LOCAL_SIZE")
+        else { return nil }
+        return CoreTurns(rank: Int(rank), of: Int(count), crowding: crowding)
     }
 
     /// Connects to the coordinator. Without one, this process checks what the run needs, and schedules it.

@@ -109,6 +109,36 @@ import Testing
         #expect(status.ranks.map(\.slowdown) == (stays ? [0.5, 2] : [1, 1]))
     }
 
+    @Test("A run saves and goes on without a machine that holds it up, and says that its ranks take turns")
+    func slowMachine() {
+        var policy = HostPool.Policy(minRanks: 1, maxRanks: 12, growAfterSeconds: 60)
+        policy.microbatches = 12
+        let pool = HostPool((1...4).map { HostSlots(name: "k\($0)", slots: 3) }, policy: policy)
+        var coordinator = Coordinator(runName: "digits", pid: 7, hosts: pool, restartBudget: 3)
+        func tell(_ message: WorkerMessage, rank: Int, at second: Int) {
+            _ = coordinator.handle(.worker(.init(launchNumber: 1, rank: rank, message: message)), at: Double(second))
+        }
+        _ = coordinator.handle(.started, at: 0)
+        for rank in 0..<12 { tell(.hello(host: "", pid: 1, ranks: 12), rank: rank, at: 0) }
+        let stage = StageDeclaration(
+            name: "teacher", index: 0, count: 1, goal: .steps(count: 1000), startStep: 0, checkpointInterval: 10,
+            windowSteps: 8)
+        tell(.beginStage(stage: stage), rank: 0, at: 0)
+        for second in 1..<20 {
+            for rank in 0..<12 {
+                var heartbeat = Heartbeat(phase: .training, progressCounter: second)
+                heartbeat.microbatchSeconds = rank / 3 == 1 ? 0.2 : 0.1
+                tell(.heartbeat(heartbeat: heartbeat), rank: rank, at: second)
+            }
+            _ = coordinator.handle(.tick, at: Double(second))
+        }
+        #expect(coordinator.supervisor.state == .resizing(reason: "k2 is so slow that the run is faster without it"))
+        let lines = announcements(
+            coordinator.handle(.processesEnded(launchNumber: 1, .exited(code: 0), detail: ""), at: 20))
+        #expect(coordinator.placement.description == "k1:4,k3:4,k4:4")
+        #expect(lines.last?.hasPrefix("launch 2: 12 ranks take turns on 9 slots") == true, "\(lines)")
+    }
+
     @Test("The reason of a rank that refuses to start is the run's, with the name of its machine")
     func remoteRefusal() {
         var (coordinator, _) = twoMachines()

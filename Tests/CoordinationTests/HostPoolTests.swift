@@ -28,6 +28,73 @@ import Testing
         #expect(pool.change(from: try #require(pool.placement(at: 1)), at: 2) == nil)
     }
 
+    /// As `--minutes` and `--hosts` set it up for eight machines of 16 cores.
+    private func cluster() -> HostPool {
+        let ranks = LaunchSize.ranks(toChooseFor: nodes(8))
+        let sizes = LaunchSize.evenCounts(in: 1...ranks, microbatches: ranks).map {
+            LaunchSize(ranks: $0, rankBytes: 1 << 20)
+        }
+        var policy = HostPool.Policy(sizes: sizes, growAfterSeconds: 0)
+        (policy.growsBeyond, policy.microbatches) = (true, ranks)
+        return HostPool(nodes(8), policy: policy)
+    }
+
+    private func nodes(_ count: Int) -> [HostSlots] { (1...count).map { HostSlots(name: "n\($0)", slots: 16) } }
+
+    @Test("A run that may choose leaves a few slots idle if its ranks then divide among one host less")
+    func chosenRanks() {
+        #expect([1, 2, 4, 6, 8, 64].map { LaunchSize.ranks(toChooseFor: nodes($0)) } == [16, 32, 63, 95, 126, 1008])
+        #expect(LaunchSize.ranks(toChooseFor: slots([("a", 2), ("b", 2), ("c", 2), ("d", 2)])) == 8)
+        #expect(LaunchSize.ranks(toChooseFor: nodes(8) + slots([("a", 1)])) == 129)
+    }
+
+    @Test("Lost hosts cost their share and at most a slot more on each of the others", arguments: 1...7)
+    func lostHosts(count: Int) throws {
+        var pool = cluster()
+        let whole = try #require(pool.placement(at: 0))
+        #expect(whole.rankCount == 126 && whole.stepTime(microbatches: 126) == 1)
+        for lost in nodes(count) { pool.blame(lost.name, isLost: true, at: 0) }
+        let rest = try #require(pool.placement(at: 1))
+        let share = 8 / Double(8 - count)
+        // Turns are taken only if they save a tenth.
+        #expect(rest.stepTime(microbatches: 126) <= (count == 1 ? 1.125 : (share + 1 / 16) / 0.9))
+        #expect(pool.change(from: rest, at: 1) == nil)
+        #expect(pool.change(from: rest, at: 100) == .grow(to: 126))
+    }
+
+    @Test("Ranks take turns only where they fit into the memory, and give slots back at once")
+    func limitsOfTurns() throws {
+        var pool = cluster()
+        for _ in 0..<2 { pool.found(nodes(7)) }
+        let turns = try #require(pool.placement(at: 0))
+        #expect(turns.hosts.map(\.slots) == Array(repeating: 18, count: 7))
+        var small = pool
+        small.note(bytes: 17 << 20, of: "n1")
+        #expect(small.change(from: turns, at: 0) == .shrink(to: 63))
+        for _ in 0..<2 { pool.found(nodes(6) + slots([("n7", 15)])) }
+        #expect(pool.change(from: turns, at: 0) == .shrink(to: 111))
+    }
+
+    @Test("A run that has grown takes turns for its new microbatches")
+    func turnsAfterGrowth() throws {
+        var pool = cluster()
+        for _ in 0..<2 { pool.found(nodes(10)) }
+        let grown = try #require(pool.placement(at: 0))
+        pool.trains(on: grown)
+        pool.blame("n3", isLost: true, at: 0)
+        #expect(grown.rankCount == 160 && pool.placement(at: 1)?.stepTime(microbatches: 160) == 1.125)
+    }
+
+    @Test("A slow host is left out if steps are shorter without it, and is tried again later")
+    func slowHost() throws {
+        var pool = cluster()
+        let whole = try #require(pool.placement(at: 0))
+        let areLeftOut = [1.2, 2].map { pool.leaveOut("n2", slowdown: $0, of: whole, at: 0) }
+        #expect(areLeftOut == [false, true])
+        #expect(pool.placement(at: 1)?.stepTime(microbatches: 126) == 1.125)
+        #expect(pool.placement(at: HostPool.slowQuarantineSeconds) == whole)
+    }
+
     @Test("A run does not start with fewer slots than its smallest number of ranks")
     func tooFew() {
         #expect(pool([("a", 1)], minRanks: 2).placement(at: 0) == nil)

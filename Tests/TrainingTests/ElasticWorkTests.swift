@@ -2,6 +2,7 @@ import DMDCommunication
 import DMDCoordination
 import DMDDatasets
 import DMDFiles
+import DMDKernels
 import DMDRuns
 import DMDTensors
 import DMDTrainingTestSupport
@@ -12,22 +13,20 @@ import Testing
 
 /// How the work follows the machines.
 struct ElasticWorkTests {
-    /// The median time of the last steps with a rank on each machine, the microbatches of each, and the weights.
-    private static func train(waits: [Double], microbatches: Int) throws -> (
-        seconds: Double, counts: [Int], weights: [Float]
-    ) {
+    /// The microbatches of each rank after some steps with a rank on each machine, and the weights.
+    private static func train(waits: [Double], microbatches: Int) throws -> (counts: [Int], weights: [Float]) {
         let outcomes = try InProcessCommunicator.run(rankCount: waits.count) { communicator in
-            let stage = WaitingStage(microbatches: microbatches, seconds: waits[communicator.rank])
+            let seconds = waits[communicator.rank]
+            let stage = WaitingStage(microbatches: microbatches) { Thread.sleep(forTimeInterval: seconds) }
             let link = CommunicatorLink(communicator, Machines(rankCount: waits.count, ranksPerMachine: 1))
             let steps = StageSteps(stage, RunConfiguration(name: ""), link: link)
-            let times = try (0..<9).map { step in
+            for step in 0..<9 {
                 try steps.balance()
-                return try ContinuousClock().measure { _ = try steps.take(step, .single) } / .seconds(1)
+                _ = try steps.take(step, .single)
             }
-            let weights = stage.networks[0].optimizer.weights.values.elements
-            return (times.suffix(5).sorted()[2], steps.reduction.ownMicrobatches.count, weights)
+            return (steps.reduction.ownMicrobatches.count, stage.networks[0].optimizer.weights.values.elements)
         }
-        return (outcomes[0].0, outcomes.map(\.1), outcomes[0].2)
+        return (outcomes.map(\.0), outcomes[0].1)
     }
 
     @Test("A slow machine gets fewer microbatches, and the weights stay the same")
@@ -43,13 +42,45 @@ struct ElasticWorkTests {
             if: ProcessInfo.processInfo.environment["DMD2_TIMED_TESTS"] != nil, "needs DMD2_TIMED_TESTS and idle cores")
     )
     func byTheClock() throws {
-        func seconds(_ machines: Int, slow: Int = 0) throws -> Double {
-            try Self.train(waits: (0..<machines).map { $0 < slow ? 0.1 : 0.05 }, microbatches: 56).seconds
+        let nodes = (1...10).map { HostSlots(name: "n\($0)", slots: 16) }
+        let chosen = LaunchSize.ranks(toChooseFor: Array(nodes.prefix(8)))
+        var policy = HostPool.Policy(minRanks: 1, maxRanks: chosen, growAfterSeconds: 0)
+        (policy.growsBeyond, policy.microbatches) = (true, chosen)
+        let whole = try #require(HostPool(Array(nodes.prefix(8)), policy: policy).placement(at: 0))
+        func examplesPerSecond(machines: Int, slow: String? = nil) throws -> Double {
+            var pool = HostPool(Array(nodes.prefix(machines)), policy: policy)
+            if let slow { try #require(pool.leaveOut(slow, slowdown: 2, of: whole, at: 0) as Bool) }
+            let placement = try #require(pool.placement(at: 0))
+            let cut = BatchCut(batch: 4 * chosen, microbatches: chosen).fitted(toRanks: placement.rankCount)
+            try #require(cut.microbatches == placement.rankCount)
+            return try Double(cut.batch) / Self.stepSeconds(onBusiestMachineOf: placement)
         }
-        let usual = try seconds(8)
-        let ratios = try [seconds(7) / usual, seconds(8, slow: 1) / usual, usual / seconds(10)]
+        let usual = try examplesPerSecond(machines: 8)
+        let ratios = try [
+            usual / examplesPerSecond(machines: 7), usual / examplesPerSecond(machines: 8, slow: "n3"),
+            examplesPerSecond(machines: 10) / usual,
+        ]
         #expect(ratios[0] <= 1.2 && ratios[1] <= 1.15 && ratios[2] >= 1.15, "\(ratios)")
         print("a step on 7 machines, and with a slow one; examples a second on 10: \(ratios)")
+    }
+
+    /// A microbatch is 1,000 waits of half a millisecond, each on one of 16 cores.
+    private static func stepSeconds(onBusiestMachineOf placement: RankPlacement) throws -> Double {
+        let (ranks, cores) = (placement.hosts.map(\.slots).max() ?? 1, DispatchSemaphore(value: 16))
+        return try InProcessCommunicator.run(rankCount: ranks) { communicator in
+            let turns = CoreTurns(rank: communicator.rank, of: ranks, crowding: placement.crowding)
+            let stage = WaitingStage(microbatches: ranks) {
+                for _ in 0..<1000 {
+                    turns.wait()
+                    cores.wait()
+                    Thread.sleep(forTimeInterval: 0.0005)
+                    cores.signal()
+                }
+            }
+            let steps = StageSteps(stage, RunConfiguration(name: ""), communicator)
+            let times = try (0..<5).map { step in try ContinuousClock().measure { _ = try steps.take(step, .single) } }
+            return times.sorted()[2] / .seconds(1)
+        }[0]
     }
 
     @Test("More ranks than microbatches cut the batch anew, and enlarge it only for parts of four examples")
@@ -88,10 +119,10 @@ private final class WaitingStage: TrainingStage {
     let microbatches: Int, batch: Int
     let images = TrainingImages(LabelledImages(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
     let networks: [TrainedNetwork]
-    private let seconds: Double
+    private let wait: () -> Void
 
-    init(microbatches: Int, seconds: Double) {
-        (self.microbatches, batch, self.seconds) = (microbatches, microbatches, seconds)
+    init(microbatches: Int, wait: @escaping () -> Void) {
+        (self.microbatches, batch, self.wait) = (microbatches, microbatches, wait)
         var layout = ParameterLayout()
         _ = LinearLayer(&layout, "layer", inputs: 16, outputs: 16)
         let optimizer = NetworkOptimizer(NetworkWeights(layout, seed: 1), AdamWConfiguration(), keepsAverage: false)
@@ -102,7 +133,7 @@ private final class WaitingStage: TrainingStage {
     }
 
     func accumulate(network: Int, step: Int, kind: StepKind, microbatch: Int, gradient: Tensor) -> [String: Float] {
-        Thread.sleep(forTimeInterval: seconds)
+        wait()
         let noise = RandomStream(seed: 1, purpose: .teacherNoise).normal(
             Shape(1, gradient.count), step: step, firstSample: microbatch)
         _ = gradient.buffer.update(fromContentsOf: noise.elements)

@@ -100,6 +100,8 @@ package enum ControlEnvironment {
     package static let formerLaunchNumber = "DMD2_GENERATION"
     /// Variable with the machines of the launch and their ranks, `node1:2,node2:2`; empty: this machine.
     package static let hosts = "DMD2_HOSTS"
+    /// Variable with the launch's ``RankPlacement/crowding``.
+    package static let crowding = "DMD2_CROWDING"
     /// Variable that tells the processes of one launch from all others on a machine.
     package static let launch = "DMD2_LAUNCH"
 

@@ -7,6 +7,8 @@ package struct RunCheck: Codable, Sendable {
     package var configuration: String
     /// The launches that make sense, up to that of `launch.ranks`.
     package var sizes: [LaunchSize]
+    /// See ``HostPool/Policy/microbatches``.
+    package var microbatches: Int?
     /// What the worker's library of MPI calls itself.
     package var mpiLibrary: String
     /// Further overrides for the workers, each as `section.key=value`.

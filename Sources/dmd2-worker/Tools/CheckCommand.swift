@@ -35,12 +35,19 @@ struct CheckCommand: ParsableCommand {
         let latents = RunFolderLayout(configuration.run.folder).latents
         if !FileManager.default.fileExists(atPath: latents) { try kind.tryExamples(examples) }
         let teacher = configuration.teacher
-        return RunCheck(
+        var check = RunCheck(
             configuration: configuration.recordedYAML, sizes: sizes, mpiLibrary: MPICommunicator.libraryVersion,
             workerSettings: ["run.defaults=\(configuration.run.defaults)"]
                 + (teacher.isGiven ? ["teacher.weightsSHA256=\(teacher.weightsSHA256)"] : []) + lengths.overrides,
             notices: lengths.notices + (try configuration.checkConvention(fresh: fresh)),
             outgrown: lengths.outgrown, readers: configuration.readers, folderRevision: revision)
+        // A rank on a device has that for itself, and recut batches leave no rank waiting.
+        if configuration.launch.deviceChoice.isOwnKernels, !configuration.launch.recuts {
+            var recorded = configuration
+            if !fresh { _ = try BatchCuts(&recorded, SelfCommunicator()) }
+            check.microbatches = recorded[cutOf: .distil].microbatches
+        }
+        return check
     }
 }
 

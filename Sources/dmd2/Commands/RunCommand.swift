@@ -50,11 +50,13 @@ struct RunCommand: AsyncParsableCommand {
         var options = options
         options.overrides.assignments += settings
         if let hosts {
-            let slots = try HostFile(hosts).hosts().reduce(0) { $0 + $1.slots }
+            let listed = try HostFile(hosts).hosts()
+            let ranks =
+                budget.minutes == nil ? listed.reduce(0) { $0 + $1.slots } : LaunchSize.ranks(toChooseFor: listed)
             let grows = !options.overrides.assignments.contains { $0.hasPrefix("launch.ranks=") }
             options.overrides.assignments.insert(
                 contentsOf: [
-                    "launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, slots))", "launch.grows=\(grows)",
+                    "launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, ranks))", "launch.grows=\(grows)",
                 ], at: 0)
         }
         var run = SupervisedRun(path: config, options: options, last: lastStage.until)
