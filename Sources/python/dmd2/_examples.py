@@ -32,7 +32,7 @@ class Examples:
         return len(self.arrays[self.value_names[0]])
 
     def are_stored_in(self, folder: Path) -> bool:
-        """True if f0eca60 made that folder of this table, with other codings and without times that are objects."""
+        """True if f0eca60 made that folder of these data, with other codings and without times that are objects."""
         with suppress(KeyError, Error, OSError), np.load(folder / "data.npz") as stored:
             form = Form.read(folder / "form.json")
             arrays = {own.name: own.coding.encode(self.columns[own.name], own.name) for own in form.fields}

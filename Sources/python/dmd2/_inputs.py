@@ -217,11 +217,13 @@ def _digest(*files: Path) -> str:
 
 def _stored_data(folder: Folder, examples: Examples) -> Path:
     is_earlier = folder.continues and recorded(folder.run, "run.defaults") == "6"
-    if is_earlier and (kept := stored_input(folder.run, "data")) and examples.are_stored_in(kept):
-        return kept / "data.npz"
+    kept = stored_input(folder.run, "data") if is_earlier else None
     with folder.draft() as draft:
         examples.form.write(draft / "form.json")
         digest = _digest(draft / "form.json", save(examples.arrays, draft / "data.npz"))
+        # Comparing the arrays copies them, so the digest comes first.
+        if kept and not f"data-{digest}".startswith(kept.name) and examples.are_stored_in(kept):
+            return kept / "data.npz"
         return folder.keep(draft, "data", digest) / "data.npz"
 
 
