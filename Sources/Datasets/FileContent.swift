@@ -6,35 +6,24 @@ import Foundation
 package struct FileContent: Sendable {
     /// The name of the file in errors.
     let name: String
-    /// The bytes of the content, as far as it can be decompressed.
-    let count: Int
     /// How the compressed data ended.
-    let ending: GzipDecoder.Ending
-    private let place: Place
-
-    private enum Place: Sendable {
-        case memory([UInt8])
-        case file(OpenFile)
-    }
+    private(set) var ending = GzipDecoder.Ending.complete
+    /// Nil if the content is in memory, as far as it can be decompressed.
+    private var file: OpenFile?
+    private var memory: [UInt8] = []
 
     /// The content of the file at `path`.
     package init(path: String) throws(DatasetError) {
         let file = try OpenFile(path: path)
-        if GzipDecoder.isGzip(try file.bytes(0..<min(2, file.byteCount))) {
-            self.init(try DataFile.bytes(path: path), name: path)
-        } else {
-            self.init(name: path, count: file.byteCount, ending: .complete, place: .file(file))
-        }
+        let isCompressed = GzipDecoder.isGzip(try file.bytes(0..<min(2, file.byteCount)))
+        self.init(isCompressed ? try file.bytes(0..<file.byteCount) : [], name: path)
+        self.file = isCompressed ? nil : file
     }
 
     /// The content of a file whose bytes are in memory.
     package init(_ bytes: [UInt8], name: String) {
-        let (content, ending) = GzipDecoder.isGzip(bytes) ? GzipDecoder.decode(bytes) : (bytes, .complete)
-        self.init(name: name, count: content.count, ending: ending, place: .memory(content))
-    }
-
-    private init(name: String, count: Int, ending: GzipDecoder.Ending, place: Place) {
-        (self.name, self.count, self.ending, self.place) = (name, count, ending, place)
+        self.name = name
+        (memory, ending) = GzipDecoder.isGzip(bytes) ? GzipDecoder.decode(bytes) : (bytes, .complete)
     }
 
     /// The number of bytes that an array of these sizes takes in a file. If it overflows, the result is larger than any
@@ -46,21 +35,14 @@ package struct FileContent: Sendable {
         }
     }
 
-    /// The number of bytes that are kept in memory.
-    var memoryByteCount: Int {
-        switch place {
-        case .memory(let bytes): bytes.count
-        case .file: 0
-        }
-    }
+    /// The number of bytes in the content, and of those that are kept in memory.
+    var count: Int { file?.byteCount ?? memory.count }
+    var memoryByteCount: Int { memory.count }
 
     package func allBytes() throws(DatasetError) -> [UInt8] { try bytes(0..<count) }
 
     func bytes(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
-        switch place {
-        case .memory(let bytes): Array(bytes[range])
-        case .file(let file): try file.bytes(range)
-        }
+        if let file { try file.bytes(range) } else { Array(memory[range]) }
     }
 }
 
@@ -92,24 +74,16 @@ final class OpenFile: Sendable {
     }
 
     func bytes(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
-        var done = 0
-        var failure: Int32 = 0
-        let bytes = [UInt8](unsafeUninitializedCapacity: range.count) { buffer, count in
-            while done < range.count {
-                let part = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[done...])
-                let read = pread(descriptor, part.baseAddress, range.count - done, range.lowerBound + done)
-                if read < 0 && errno == EINTR { continue }
-                if read < 0 { failure = errno }
-                if read <= 0 { break }
-                done += read
+        try [UInt8](count: range.count) { (buffer) throws(DatasetError) in
+            var rest = range
+            while !rest.isEmpty {
+                let start = buffer.baseAddress?.advanced(by: range.count - rest.count)
+                let read = pread(descriptor, start, rest.count, rest.lowerBound)
+                if read < 0 && errno != EINTR { throw .readFailed(path: path, reason: systemErrorText()) }
+                if read == 0 { throw .truncatedFile(source: path, byteCount: min(byteCount, rest.lowerBound)) }
+                rest = rest.dropFirst(max(0, read))
             }
-            count = done
         }
-        if failure != 0 { throw .readFailed(path: path, reason: systemErrorText(failure)) }
-        guard done == range.count else {
-            throw .truncatedFile(source: path, byteCount: min(byteCount, range.lowerBound + done))
-        }
-        return bytes
     }
 }
 
@@ -119,11 +93,8 @@ package enum DataFile {
 
     /// The whole file at `path`.
     package static func bytes(path: String) throws(DatasetError) -> [UInt8] {
-        guard access(path, R_OK) == 0 else { throw .unreadable(path: path, reason: systemErrorText()) }
-        guard let file = FileManager.default.contents(atPath: path) else {
-            throw .unreadable(path: path, reason: "not a file")
-        }
-        return [UInt8](file)
+        let file = try OpenFile(path: path)
+        return try file.bytes(0..<file.byteCount)
     }
 }
 
@@ -147,7 +118,8 @@ enum GzipDecoder {
         defer { inflateEnd(&stream) }
 
         var content: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 1 << 16)
+        let piece = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 1 << 16)
+        defer { piece.deallocate() }
         var input = compressed
         let ending = input.withUnsafeMutableBufferPointer { input in
             stream.next_in = input.baseAddress
@@ -155,29 +127,20 @@ enum GzipDecoder {
             while true {
                 // zlib counts in 32 bits.
                 let offered = UInt32(clamping: remaining)
-                stream.avail_in = offered
-                let (code, count) = inflatePiece(&stream, into: &piece)
+                (stream.avail_in, stream.next_out, stream.avail_out) = (offered, piece.baseAddress, UInt32(piece.count))
+                let code = inflate(&stream, Z_NO_FLUSH)
                 remaining -= Int(offered - stream.avail_in)
-                content += piece.prefix(count)
+                content += piece.dropLast(Int(stream.avail_out))
                 switch code {
                 // A gzip file may consist of several, one after another.
                 case Z_STREAM_END where remaining > 0: inflateReset(&stream)
                 case Z_STREAM_END: return Ending.complete
-                case Z_OK where remaining > 0 || count == piece.count: continue
+                case Z_OK where remaining > 0 || stream.avail_out == 0: continue
                 case Z_OK, Z_BUF_ERROR: return Ending.truncated
                 default: return Ending.corrupt
                 }
             }
         }
         return (content, ending)
-    }
-
-    private static func inflatePiece(_ stream: inout z_stream, into piece: inout [UInt8]) -> (code: Int32, count: Int) {
-        piece.withUnsafeMutableBufferPointer { piece in
-            stream.next_out = piece.baseAddress
-            stream.avail_out = UInt32(piece.count)
-            let code = inflate(&stream, Z_NO_FLUSH)
-            return (code, piece.count - Int(stream.avail_out))
-        }
     }
 }

@@ -31,7 +31,7 @@ struct FileListing: Sendable {
             try openArchives()
         case "zip":
             files = try ZipArchive.members(at: path).map {
-                File(name: Self.withSlashes($0.name), content: StoredFile(path: path, $0))
+                File(name: Self.withSlashes($0.name), content: StoredFile(path: path, zip: $0))
             }
         case let ending where FileExtension.tiff.contains(ending):
             files = [File(name: URL(filePath: path).lastPathComponent, content: StoredFile(path: path))]
@@ -60,7 +60,7 @@ struct FileListing: Sendable {
             let name = withSlashes(member.name)
             return File(
                 name: folder + (name.hasPrefix("./") ? String(name.dropFirst(2)) : name), archive: archive,
-                content: StoredFile(path: path, member))
+                content: StoredFile(path: path, tar: member))
         }
     }
 
@@ -124,19 +124,10 @@ struct FileListing: Sendable {
 package struct StoredFile: Sendable, Equatable {
     /// The path of the file, or of the tar or zip file.
     package let path: String
-    let member: Member?
+    /// At most one is not nil.
+    var tar: TarMember?, zip: ZipMember?
     /// Which picture it is of a file with several.
     var page: PageOfFile?
-
-    enum Member: Equatable {
-        case tar(TarMember)
-        case zip(ZipMember)
-    }
-
-    /// A file of its own.
-    package init(path: String) { (self.path, member) = (path, nil) }
-    init(path: String, _ member: TarMember) { (self.path, self.member) = (path, .tar(member)) }
-    init(path: String, _ member: ZipMember) { (self.path, self.member) = (path, .zip(member)) }
 
     /// The name of the file in errors.
     package var name: String {
@@ -144,30 +135,21 @@ package struct StoredFile: Sendable, Equatable {
     }
 
     /// The name in a tar or zip file.
-    var memberName: String? {
-        switch member {
-        case nil: nil
-        case .tar(let member): member.name
-        case .zip(let member): member.name
-        }
-    }
+    var memberName: String? { tar?.name ?? zip?.name }
 
     /// The content of the file.
     package func bytes() throws(DatasetError) -> [UInt8] {
-        switch member {
-        case nil: return try FileContent(path: path).allBytes()
-        case .tar(let member): return try OpenFile(path: path).bytes(member.content)
-        case .zip(let member):
-            var bytes: [UInt8] = []
-            try member.read { bytes += $0 }
-            return bytes
-        }
+        if let tar { return try OpenFile(path: path).bytes(tar.content) }
+        guard let zip else { return try FileContent(path: path).allBytes() }
+        var bytes: [UInt8] = []
+        try zip.read { bytes += $0 }
+        return bytes
     }
 
     /// Where any part of the content can be read.
     func place() throws(DatasetError) -> (file: OpenFile, range: Range<Int>) {
-        if case .zip(let member) = member { return try member.place() }
+        if let zip { return try zip.place() }
         let file = try OpenFile(path: path)
-        return if case .tar(let member) = member { (file, member.content) } else { (file, 0..<file.byteCount) }
+        return (file, tar?.content ?? 0..<file.byteCount)
     }
 }

@@ -29,7 +29,7 @@ package struct LMDBImages: ExampleSource {
     package init(path: String, resolution: Int, classes: Int?) throws(DatasetError) {
         table = try LMDBTable(path: path)
         let (sizes, found) = try table.read { values throws(DatasetError) in
-            let text = String(decoding: try values["images_shape"], as: UTF8.self)
+            let text = String(decoding: try values("images_shape"), as: UTF8.self)
             let sizes = text.split(separator: " ").compactMap { Int($0) }
             guard sizes.count == 4, sizes.allSatisfy({ $0 > 0 }) else {
                 throw .badArray(name: path, problem: "its images_shape is `\(text)`, and not four sizes")
@@ -37,7 +37,7 @@ package struct LMDBImages: ExampleSource {
             var labels: [Int] = []
             for index in 0..<sizes[0] {
                 let key = "labels_\(index)_data"
-                let bytes = try values[key]
+                let bytes = try values(key)
                 guard bytes.count == 8 else {
                     throw .badArray(name: path, problem: "\(key) has \(bytes.count) bytes instead of 8")
                 }
@@ -64,7 +64,7 @@ package struct LMDBImages: ExampleSource {
             pixels.reserveCapacity(indices.count * elementCount)
             for index in indices {
                 let key = "images_\(index)_data"
-                let bytes = try values[key]
+                let bytes = try values(key)
                 guard bytes.count == channels * pixelCount else {
                     throw .badArray(
                         name: table.path, problem: "\(key) has \(bytes.count) bytes instead of \(channels * pixelCount)"
@@ -100,29 +100,8 @@ private final class LMDBTable: Sendable {
 
     deinit { mdb_env_close(environment) }
 
-    /// The values of one transaction. They are valid until it ends.
-    struct Values {
-        fileprivate let path: String
-        fileprivate let transaction: OpaquePointer
-        fileprivate let table: MDB_dbi
-
-        subscript(key: String) -> UnsafeRawBufferPointer {
-            get throws(DatasetError) {
-                var name = Array(key.utf8)
-                var value = MDB_val()
-                let status = name.withUnsafeMutableBytes { bytes in
-                    var key = MDB_val(mv_size: bytes.count, mv_data: bytes.baseAddress)
-                    return mdb_get(transaction, table, &key, &value)
-                }
-                guard status == 0 else {
-                    throw .badArray(
-                        name: path, problem: "it has no \(key), which DMD2's tool writes; copy it again from its origin"
-                    )
-                }
-                return UnsafeRawBufferPointer(start: value.mv_data, count: value.mv_size)
-            }
-        }
-    }
+    /// Finds the value of a key. It is valid until the transaction ends.
+    typealias Values = (_ key: String) throws(DatasetError) -> UnsafeRawBufferPointer
 
     func read<Result>(_ body: (Values) throws(DatasetError) -> Result) throws(DatasetError) -> Result {
         var (transaction, table): (OpaquePointer?, MDB_dbi) = (nil, 0)
@@ -133,6 +112,15 @@ private final class LMDBTable: Sendable {
         defer { mdb_txn_abort(transaction) }
         status = mdb_dbi_open(transaction, nil, 0, &table)
         guard status == 0 else { throw .readFailed(path: path, reason: String(cString: mdb_strerror(status))) }
-        return try body(Values(path: path, transaction: transaction, table: table))
+        return try body { (key) throws(DatasetError) in
+            var (name, value) = (Array(key.utf8), MDB_val())
+            let status = name.withUnsafeMutableBytes { bytes in
+                var key = MDB_val(mv_size: bytes.count, mv_data: bytes.baseAddress)
+                return mdb_get(transaction, table, &key, &value)
+            }
+            if status == 0 { return UnsafeRawBufferPointer(start: value.mv_data, count: value.mv_size) }
+            throw .badArray(
+                name: path, problem: "it has no \(key), which DMD2's tool writes; copy it again from its origin")
+        }
     }
 }

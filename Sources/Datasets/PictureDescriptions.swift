@@ -135,8 +135,10 @@ struct CaptionTable {
 package enum PictureMeaning: Sendable, CaseIterable {
     case captions, classes
 
-    /// The endings of files with nothing else in them, the best first.
-    var endings: [String] { self == .captions ? ["txt", "caption"] : ["cls"] }
+    /// The endings of files that say it, the best first. `json` is what JSON files say.
+    func endings(json: Set<Self>) -> [String] {
+        (self == .captions ? ["txt", "caption"] : ["cls"]) + (json.contains(self) ? [Self.json] : [])
+    }
 
     /// The ending of files that may say both.
     static let json = "json"

@@ -97,7 +97,7 @@ package struct PictureLayout: Sendable, Equatable {
     private static func described(
         _ pictures: [String], by names: [String], _ meaning: PictureMeaning, _ json: Set<PictureMeaning>
     ) -> Int {
-        let endings = meaning.endings + (json.contains(meaning) ? [PictureMeaning.json] : [])
+        let endings = meaning.endings(json: json)
         let stems = Set(names.filter { endings.contains(FileExtension.of($0)) }.map(FileExtension.stem))
         return stems.isEmpty ? 0 : pictures.count { stems.contains(FileExtension.stem(of: $0)) || stems.contains($0) }
     }

@@ -33,8 +33,8 @@ extension StoredFile {
         var tiff: TIFFFile?
         do {
             // A member of a zip file is read whole for its checksum: a stack of pages, with the first of them.
-            if case .zip = member, page == nil { return try PictureFile.decode(bytes()) }
-            if case .zip(let member) = member, page?.number == 1 { try member.read() }
+            if zip != nil, page == nil { return try PictureFile.decode(bytes()) }
+            if page?.number == 1 { try zip?.read() }
             let (file, range) = try place()
             defer { withExtendedLifetime(file) {} }
             tiff = try Self.tiff(in: file, range)

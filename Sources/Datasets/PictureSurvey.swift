@@ -126,12 +126,12 @@ extension PictureSurvey {
                         ?? StoredFile(path: "\(path)/\(layout.root)\(folder)\(row.fileName)"), caption: caption)
             }
         }
-        try checkCaptions(captionless, in: Self.list(tables))
+        try checkCaptions(captionless, in: tables.listed())
         note(captionless, "no caption", of: captionless + pictures.count)
         let unlisted = files.indices.count {
             FileExtension.isPicture(files[$0].name) && !listed.contains($0) && isDescribed(files[$0])
         }
-        note(unlisted, "not in \(Self.list(tables))")
+        note(unlisted, "not in \(tables.listed())")
     }
 
     /// Throws: if all pictures are without captions.
@@ -221,7 +221,7 @@ extension PictureSurvey {
             switch layout.source {
             case .classFiles: "the files beside the pictures"
             case .classList(let name): name
-            case .folders(let names) where names.count > 1: "the folders \(Self.list(names))"
+            case .folders(let names) where names.count > 1: "the folders \(names.listed())"
             default: nil
             }
         if let place { notes.append("data.classes is 1, so no network learns the classes of \(place)") }
@@ -245,13 +245,13 @@ extension PictureSurvey {
         let place = layout.root.isEmpty ? "" : " in \(layout.root.dropLast())"
         let meaning =
             switch layout.source {
-            case _ where !captionedClasses.isEmpty: "of the model's classes \(Self.list(captionedClasses))"
+            case _ where !captionedClasses.isEmpty: "of the model's classes \(captionedClasses.listed())"
             case .captionTables(let tables):
-                "with captions (\(Self.list(tables))\(hasOtherCaptions ? ", and text files" : ""))"
+                "with captions (\(tables.listed())\(hasOtherCaptions ? ", and text files" : ""))"
             case .captionFiles: "with captions (text files beside them)"
             case .classList(let name): "data.classes: \(classCount) (\(name))"
             case .classFiles where classNames.isEmpty: "data.classes: \(classCount) (files beside them)"
-            case .folders, .classFiles: "data.classes: \(classCount) (\(Self.list(classNames)))"
+            case .folders, .classFiles: "data.classes: \(classCount) (\(classNames.listed()))"
             case .nothing: "data.classes: 1 (a single class)"
             }
         let count = NumberText.count(pictures.count)
@@ -261,13 +261,6 @@ extension PictureSurvey {
 
     /// The name of a class, or its number.
     package func name(ofClass label: Int) -> String { classNames.isEmpty ? String(label) : classNames[label] }
-
-    /// Some names, and how many more there are.
-    private static func list(_ names: [String]) -> String {
-        let most = 12
-        return names.prefix(most).joined(separator: ", ")
-            + (names.count > most ? " and \(names.count - most) more" : "")
-    }
 
     private mutating func note(_ count: Int, _ reason: String, of all: Int? = nil) {
         guard count > 0 else { return }
@@ -316,8 +309,7 @@ private struct DescribingFiles {
     /// JSON files count only if `json` has the meaning.
     init(_ files: [FileListing.File], _ meaning: PictureMeaning, _ json: Set<PictureMeaning>) {
         self.meaning = meaning
-        let endings = meaning.endings + (json.contains(meaning) ? [PictureMeaning.json] : [])
-        for ending in endings {
+        for ending in meaning.endings(json: json) {
             for file in files where FileExtension.of(file.name) == ending {
                 self.files[Key(archive: file.archive, stem: FileExtension.stem(of: file.name)), default: []].append(
                     file)

@@ -1,3 +1,4 @@
+import DMDFiles
 import Foundation
 
 struct TarMember: Sendable, Equatable {
@@ -36,8 +37,8 @@ extension TarMember {
             switch header.kind {
             case .longName: longName = TarHeader.text(try file.bytes(content)[...])
             case .records:
-                guard let records = PaxRecords(try file.bytes(content)) else { throw .corruptFile(source: file.path) }
-                (longName, longSize) = (records.path ?? longName, records.size ?? longSize)
+                guard let records = paxRecords(try file.bytes(content)) else { throw .corruptFile(source: file.path) }
+                (longName, longSize) = (records["path"] ?? longName, records["size"].flatMap { Int($0) } ?? longSize)
             case .file, .other:
                 if header.kind == .file { members.append(TarMember(name: longName ?? header.name, content: content)) }
                 (longName, longSize) = (nil, nil)
@@ -55,7 +56,7 @@ private struct TarHeader {
         case file
         /// GNU: its content is the name of the next file.
         case longName
-        /// POSIX: its content are ``PaxRecords`` about the next file.
+        /// POSIX: its content are ``paxRecords(_:)`` about the next file.
         case records
         /// Not needed here. Earlier records still belong to the next file.
         case remark
@@ -107,28 +108,17 @@ private struct TarHeader {
 }
 
 /// The records that POSIX writes before a file's header if the header is too small for the file's name or size. They
-/// are lines like `20 path=a/long/name`, which begin with their own length.
-private struct PaxRecords {
-    private(set) var path: String?
-    private(set) var size: Int?
-
-    /// Nil if a length is wrong.
-    init?(_ bytes: [UInt8]) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let digits = rest.prefix { $0 != UInt8(ascii: " ") }
-            guard let length = Int(String(decoding: digits, as: UTF8.self)), length > digits.count, length <= rest.count
-            else { return nil }
-            // A name may contain line breaks, so only the length says where the record ends.
-            let record = rest.prefix(length).dropFirst(digits.count + 1).dropLast()
-            let key = record.prefix { $0 != UInt8(ascii: "=") }
-            let value = String(decoding: record.dropFirst(key.count + 1), as: UTF8.self)
-            switch String(decoding: key, as: UTF8.self) {
-            case "path": path = value
-            case "size": size = Int(value)
-            default: break
-            }
-            rest = rest.dropFirst(length)
-        }
+/// are lines like `20 path=a/long/name`, which begin with their own length. Nil if a length is wrong.
+private func paxRecords(_ bytes: [UInt8]) -> [String: String]? {
+    var (rest, records) = (bytes[...], [String: String]())
+    while !rest.isEmpty {
+        let digits = rest.prefix { $0 != UInt8(ascii: " ") }
+        guard let length = Int(String(field: digits)), length > digits.count, length <= rest.count else { return nil }
+        // A name may contain line breaks, so only the length says where the record ends.
+        let record = rest.prefix(length).dropFirst(digits.count + 1).dropLast()
+        let key = record.prefix { $0 != UInt8(ascii: "=") }
+        records[String(field: key)] = String(field: record.dropFirst(key.count + 1))
+        rest = rest.dropFirst(length)
     }
+    return records
 }

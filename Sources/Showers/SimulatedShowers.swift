@@ -53,13 +53,17 @@ package struct SimulatedShowers: Sendable {
     package var calorimeter: Calorimeter { experiment.calorimeter }
 
     /// The energy of the particle of each shower, `[count, 1]`.
-    package var incidentEnergies: any NumberArray {
-        ComputedArray(name: "incident_energies", sizes: [count, 1]) { [Float(incidentEnergy($0))] }
+    package var incidentEnergies: NumberArray {
+        NumberArray(name: "incident_energies", sizes: [count, 1], kind: .float32) {
+            $0.map { Double(Float(incidentEnergy($0))) }
+        }
     }
 
     /// The energy in each cell, `[count, cells]`.
-    package var showers: any NumberArray {
-        ComputedArray(name: "showers", sizes: [count, calorimeter.cellCount], example: cells)
+    package var showers: NumberArray {
+        NumberArray(name: "showers", sizes: [count, calorimeter.cellCount], kind: .float32) {
+            $0.flatMap { cells($0).map(Double.init) }
+        }
     }
 
     private func incidentEnergy(_ shower: Int) -> Double {
@@ -152,15 +156,6 @@ private struct RadialProfile {
 }
 
 /// An array whose examples are computed on demand.
-private struct ComputedArray: NumberArray {
-    let name: String
-    let sizes: [Int]
-    let example: @Sendable (Int) -> [Float]
-    let kind = NumberKind.float32
-
-    func examples(_ range: Range<Int>) -> [Double] { range.flatMap { example($0).map(Double.init) } }
-}
-
 /// The generator of Steele, Lea and Flood 2014. Each stream is a function of the seed and its number.
 struct SplitMix64: RandomNumberGenerator {
     private var state: UInt64

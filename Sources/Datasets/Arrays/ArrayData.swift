@@ -5,9 +5,9 @@ import Synchronization
 /// Examples as arrays of numbers or as columns of a table, and what is known about each of them.
 package struct ArrayData: Sendable {
     /// What the networks learn. An example has the numbers of all these arrays, side by side.
-    package private(set) var values: [any NumberArray]
+    package private(set) var values: [NumberArray]
     /// The conditions of each example, such as the energy of a particle. The networks read them.
-    package private(set) var conditions: [any NumberArray]
+    package private(set) var conditions: [NumberArray]
     /// The same arrays by the names that samples get.
     package private(set) var valueFields: [Field], conditionFields: [Field]
     /// Nil if all entries of all examples count.
@@ -23,21 +23,21 @@ package struct ArrayData: Sendable {
     package private(set) var fileStates = ""
 
     /// Arrays that are in no file.
-    package init(values: any NumberArray, conditions: [any NumberArray]) {
+    package init(values: NumberArray, conditions: [NumberArray]) {
         self.init(values: [(values.name, values)], conditions: conditions.map { ($0.name, $0) })
     }
 
-    private typealias Named = (name: String, array: any NumberArray)
+    private typealias Named = (name: String, array: NumberArray)
 
     private init(values: [Named], conditions: [Named]) {
         (self.values, self.conditions) = (values.map(\.array), conditions.map(\.array))
         (valueFields, conditionFields) = (values.map(Self.field), conditions.map(Self.field))
     }
 
-    private static func field(_ name: String, _ array: any NumberArray) -> Field {
+    private static func field(_ name: String, _ array: NumberArray) -> Field {
         Field(
             name: name, sizes: Array(array.sizes.dropFirst()), kind: array.kind, words: array.words, time: array.time,
-            mask: array.mask)
+            mask: array.mask?.places)
     }
 
     /// Opening thousands of files takes seconds, and a program needs them several times. So the last ones are kept.
@@ -136,12 +136,12 @@ package struct ArrayData: Sendable {
         }
         var named: [Named] = []
         for (own, name) in zip([series] + further + others, choice.values + choice.conditions) {
-            let array = try own.joined(chosen, counts: series.counts)
-            if let note = (array as? JoinedArray)?.series.noteOnShift { notes.append(note) }
+            let (array, note) = try own.joined(chosen, counts: series.counts)
+            if let note { notes.append(note) }
             named.append((form?.column(name) ?? ArrayFile.fieldName(name), array))
         }
         self.init(
-            values: named.dropLast(others.count).map { ($0, MaskedArray($1) ?? $1) },
+            values: named.dropLast(others.count).map { ($0, $1.masked) },
             conditions: named.suffix(others.count))
         if let other = (self.values + self.conditions).first(where: { $0.count != count }) {
             throw .countsDiffer(
@@ -258,9 +258,9 @@ package struct ArrayData: Sendable {
 
     /// Reads the values as the files have them, also in the places that all examples lack.
     package mutating func unmaskValues() {
-        values = values.map { ($0 as? MaskedArray)?.array ?? $0 }
-        valueFields = valueFields.map {
-            Field(name: $0.name, sizes: $0.sizes, kind: $0.kind, words: $0.words, time: $0.time)
+        for (place, array) in values.enumerated() {
+            (values[place].examples, values[place].mask) = (array.mask?.unmasked ?? array.examples, nil)
+            valueFields[place] = Self.field(valueFields[place].name, values[place])
         }
     }
 }
@@ -278,7 +278,8 @@ extension ArrayData {
         for place in all.indices where !skipped.contains(place) {
             guard let joined = try JoinedClasses(all[place], fewestRows: fewestRows, people: people.map { all[$0] })
             else { continue }
-            (all[place], fields[place], shares[place]) = (joined, Self.field(fields[place].name, joined), joined.share)
+            (all[place], shares[place]) = (joined.array, joined.share)
+            fields[place] = Self.field(fields[place].name, joined.array)
             guard joined.share <= 0.5 else { continue }
             origin?.notes.append(
                 "\(fields[place].name.onOneLine): classes of fewer than \(fewestRows) \(people == nil ? "rows" : "people") "
@@ -354,10 +355,10 @@ extension ArrayData {
 
     /// Neighbouring examples of some arrays.
     private struct Run {
-        private var parts: [(array: any NumberArray, width: Int, numbers: [Double])] = []
+        private var parts: [(array: NumberArray, width: Int, numbers: [Double])] = []
         private let first: Int, width: Int, allowsGaps: Bool
 
-        init(_ arrays: [any NumberArray], _ range: ClosedRange<Int>, allowsGaps: Bool = false) throws(DatasetError) {
+        init(_ arrays: [NumberArray], _ range: ClosedRange<Int>, allowsGaps: Bool = false) throws(DatasetError) {
             self.allowsGaps = allowsGaps
             for array in arrays { parts.append((array, array.width, try array.examples(Range(range)))) }
             (first, width) = (range.lowerBound, parts.reduce(0) { $0 + $1.width })

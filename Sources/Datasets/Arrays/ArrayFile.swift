@@ -116,10 +116,10 @@ package enum ArrayFile {
     ///
     /// Throws: if there is no such array, or if it holds neither numbers nor classes.
     package static func open(_ path: String, array name: String, hints: TableHints = TableHints()) throws(DatasetError)
-        -> any NumberArray
+        -> NumberArray
     {
         let series = try ArraySeries(files: files(at: path), array: name, hints: hints)
-        return series.files.count == 1 ? series.first : try series.joined(.first, counts: series.counts)
+        return series.files.count == 1 ? series.first : try series.joined(.first, counts: series.counts).array
     }
 
     /// What an array is called in messages.
@@ -129,10 +129,10 @@ package enum ArrayFile {
 
     /// Opens an array of a single file.
     static func openFile(_ path: String, array name: String, hints: TableHints = TableHints()) throws(DatasetError)
-        -> any NumberArray
+        -> NumberArray
     {
         let array = try storedArray(name, in: path, hints)
-        if (array as? WordArray)?.areClasses == false, !hints.categorical.contains(name) {
+        if !array.isLearnable, !hints.categorical.contains(name) {
             throw .badArray(name: array.name, problem: ArrayProblem.manyWords.text)
         }
         if hints.keepsEarlierGuesses, array.time != nil || array.words?.count ?? 0 > Field.mostFewClasses {
@@ -142,7 +142,7 @@ package enum ArrayFile {
     }
 
     static func storedArray(_ name: String, in path: String, _ hints: TableHints) throws(DatasetError)
-        -> any NumberArray
+        -> NumberArray
     {
         switch expectedFormat(path) {
         case .npy: try NPYFile.open(path).array(name)
@@ -155,10 +155,10 @@ package enum ArrayFile {
     }
 
     /// Opens an array of the file, or else one that its arrays stand for: a column of a data frame, or one of a ``Par04File``.
-    private static func openHDF5(_ path: String, array name: String) throws(DatasetError) -> any NumberArray {
+    private static func openHDF5(_ path: String, array name: String) throws(DatasetError) -> NumberArray {
         let array: HDF5Array
         do throws(DatasetError) {
-            array = try HDF5Array(path: path, array: name)
+            array = try HDF5Array.open(path, array: name)
         } catch {
             guard case .noArray = error else { throw error }
             let stored = try HDF5Array.contents(of: path)
@@ -170,7 +170,7 @@ package enum ArrayFile {
             throw .noArray(path: path, wanted: name, found: try contents(of: path).arrays.listed(most: 40))
         }
         return array.holdsTexts
-            ? try WordArray(name: array.name, sizes: array.isSingleNumber ? [] : array.sizes, read: array.texts) : array
+            ? try NumberArray(name: array.name, sizes: array.sizes, read: array.texts) : array.numbers
     }
 
     /// Lists what a file holds. Throws: if it is no file of arrays.

@@ -11,7 +11,7 @@ struct ArrayLabels {
         var labels: [String] = [], coordinates: [Double] = []
     }
 
-    private let name: String, hints: TableHints, array: any NumberArray
+    private let name: String, hints: TableHints, array: NumberArray
     /// Empty if the file does not name all.
     private var axes: [Axis] = []
     private var lists: [String: [String]] = [:]
@@ -31,7 +31,7 @@ struct ArrayLabels {
         throws(DatasetError)
     {
         (self.name, self.hints, array) = (name, hints, try ArrayFile.openFile(path, array: name, hints: hints))
-        lists = siblings.merging((array as? HDF5Array)?.lists ?? [:]) { own, _ in own }
+        lists = siblings.merging(array.hdf5?.lists ?? [:]) { own, _ in own }
         for (dimension, size) in zip(ArrayFile.dimensions(of: name, in: path), array.sizes) {
             var axis = Axis(name: dimension, labels: lists.removeValue(forKey: dimension) ?? [])
             if let own = try? ArrayFile.openFile(path, array: dimension), own.sizes == [size], own.words == nil {
@@ -43,7 +43,7 @@ struct ArrayLabels {
             axes.append(axis)
         }
         let absolute = name.drop { $0 == "/" }
-        if array is HDF5Array, let block = absolute.firstMatch(of: /^(.+)\/(block\d+_values|table\/values_block_\d+)$/),
+        if array.hdf5 != nil, let block = absolute.firstMatch(of: /^(.+)\/(block\d+_values|table\/values_block_\d+)$/),
             let frame = try PandasFrame(String(block.1), in: path)
         {
             axes = [Axis(name: "rows"), Axis(name: "columns", labels: frame.columns(ofBlock: String(absolute)))]
@@ -128,29 +128,5 @@ struct ArrayLabels {
             && first.indices.dropFirst().allSatisfy {
                 abs((second[$0] - second[$0 - 1]) / (first[$0] - first[$0 - 1]) - 1) < 0.05
             }
-    }
-}
-
-/// For each place along each axis, how many stored numbers lie before it.
-typealias AxisOrder = [[Int]]
-
-/// An array whose axes, or the places along them, are stored in another order.
-struct ReorderedArray: NumberArray {
-    let array: any NumberArray
-    let order: AxisOrder
-
-    var name: String { array.name }
-    var sizes: [Int] { array.sizes }
-    var kind: NumberKind { array.kind }
-    var isReversed: Bool { array.isReversed }
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        let places = order.dropFirst().reduce(Array(order[0][range])) { outer, axis in
-            outer.flatMap { place in axis.map { place + $0 } }
-        }
-        guard let least = places.min(), let most = places.max() else { return [] }
-        let (width, first) = (width, least / width)
-        let numbers = try array.examples(first..<most / width + 1)
-        return places.map { numbers[$0 - first * width] }
     }
 }

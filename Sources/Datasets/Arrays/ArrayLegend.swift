@@ -29,7 +29,7 @@ extension ArrayFile {
     static func dimensions(of array: String, in path: String) -> [String] {
         switch expectedFormat(path) {
         case .netCDF3: (try? NetCDF3File(path: path).dimensions(of: array)) ?? []
-        case .hdf5: (try? HDF5Array(path: path, array: array).dimensionNames) ?? []
+        case .hdf5: (try? HDF5Array.open(path, array: array).dimensionNames) ?? []
         case .npy, .npz, .text, .foreign: []
         }
     }

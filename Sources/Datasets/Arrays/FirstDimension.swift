@@ -7,10 +7,8 @@ package enum FirstDimension: Sendable, Equatable {
     case unknown
 
     /// `name` and `attribute` are those of the coordinate that belongs to the dimension, by the conventions of NetCDF and CF.
-    init(name: String, grows: Bool, attribute: (String) -> AttributeConventions.Value?) {
-        func text(_ name: String) -> String {
-            if case .text(let text) = attribute(name) { text.lowercased() } else { "" }
-        }
+    init(name: String, grows: Bool, attribute: (String) -> Attribute?) {
+        func text(_ name: String) -> String { attribute(name)?.text.lowercased() ?? "" }
         let (axis, units, name) = (text("axis"), text("units"), name.lowercased())
         if grows || axis == "t" || units.contains(" since ") || Self.counting.contains(name) {
             self = .counts

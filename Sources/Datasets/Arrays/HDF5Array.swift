@@ -1,5 +1,5 @@
 import CDMDHDF5
-package import DMDFiles
+import DMDFiles
 import Foundation
 import Glibc
 import Synchronization
@@ -7,13 +7,11 @@ import Synchronization
 /// An array of an HDF5 file, or a column of a table in it. NetCDF-4 files and MATLAB's newer ones are HDF5 files too.
 ///
 /// ``AttributeConventions`` say what the stored numbers mean.
-package final class HDF5Array: NumberArray {
-    package let name: String
-    package let sizes: [Int]
-    package let isSingleNumber: Bool
-    package let firstDimension: FirstDimension
-    package let isReversed: Bool
-    package let unit: String?
+final class HDF5Array: Sendable {
+    let name: String
+    /// Empty for a single number.
+    let sizes: [Int]
+    private let firstDimension: FirstDimension, isReversed: Bool, unit: String?
     /// The sizes of the data set, whose elements can themselves be arrays.
     private let dimensions: [Int]
     private let file: hid_t
@@ -37,18 +35,8 @@ package final class HDF5Array: NumberArray {
     }
 
     /// Throws: if the file has no such array of numbers, or if the array is empty.
-    package init(path: String, array wanted: String) throws(DatasetError) {
-        try Self.checkAccess(path)
-        name = "\(path), \(wanted)"
-        let opened = try Self.withLibrary { () throws(DatasetError) in try Self.open(path, wanted) }
-        (file, array, type, conventions) = (opened.file, opened.array, opened.type, opened.conventions)
-        (firstDimension, isReversed, dimensions) = (opened.firstDimension, opened.isReversed, opened.dimensions)
-        unit = opened.unit
-        // MATLAB has neither numbers nor lists without two dimensions.
-        let isVector = isReversed && dimensions.first == 1 && dimensions.count == 2
-        let outer = isVector ? dimensions.filter { $0 > 1 } : dimensions
-        isSingleNumber = outer.isEmpty && type.sizes.isEmpty
-        sizes = (outer.isEmpty ? [1] : outer) + type.sizes
+    static func open(_ path: String, array name: String) throws(DatasetError) -> HDF5Array {
+        try withLibrary { () throws(DatasetError) in try HDF5Array(path, name) }
     }
 
     deinit {
@@ -59,7 +47,14 @@ package final class HDF5Array: NumberArray {
         }
     }
 
-    package var kind: NumberKind { conventions.kind }
+    /// It must not be read if the array ``holdsTexts``.
+    var numbers: NumberArray {
+        var numbers = NumberArray(
+            name: name, sizes: sizes, kind: conventions.kind, firstDimension: firstDimension, unit: unit,
+            examples: examples)
+        (numbers.isReversed, numbers.hdf5) = (isReversed, self)
+        return numbers
+    }
 
     /// Empty unless all dimensions have names.
     var dimensionNames: [String] {
@@ -78,62 +73,47 @@ package final class HDF5Array: NumberArray {
     /// True if it holds texts. ``texts(_:)`` reads them.
     var holdsTexts: Bool { if case .text = type.element { true } else { false } }
 
-    package func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
+    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
         precondition(!holdsTexts, "HDF5Array: numbers of \(name)")
-        let read: [Double]? = Self.withLibrary {
-            switch type.element == .bits ? type.numbers.byteCount : 0 {
-            case 0: stored(range, Double.self)
-            case 1: stored(range, UInt8.self)?.map(Double.init)
-            case 2: stored(range, UInt16.self)?.map(Double.init)
-            case 4: stored(range, UInt32.self)?.map(Double.init)
-            default: stored(range, UInt64.self)?.map(Double.init)
-            }
-        }
-        guard let read else { throw failure(range) }
-        return conventions.areAbsent ? read : read.map(conventions.meaning)
+        guard type.element == .bits else { return conventions.meanings(try stored(range, Double.self)) }
+        let bits = NumberType(type.numbers, isBigEndian: false)
+        return conventions.meanings(bits.doubles(try stored(range, UInt8.self, each: bits.byteCount)))
     }
 
     /// The texts of neighbouring examples.
     func texts(_ range: Range<Int>) throws(DatasetError) -> [String] {
         guard case .text(let byteCount) = type.element else { preconditionFailure("HDF5Array: texts of \(name)") }
-        let read: [String]? = Self.withLibrary {
-            guard let byteCount else {
-                return stored(range, UnsafeMutablePointer<CChar>?.self)?.map { pointer in
-                    defer { H5free_memory(pointer) }
-                    return pointer.map { String(cString: $0) } ?? ""
-                }
+        if let byteCount { return WordCoder.texts(try stored(range, UInt8.self, each: byteCount), each: byteCount) }
+        let addresses = try stored(range, Int.self)
+        return Self.withLibrary {
+            addresses.map(UnsafeMutablePointer<CChar>.init(bitPattern:)).map { pointer in
+                defer { H5free_memory(pointer) }
+                return pointer.map { String(cString: $0) } ?? ""
             }
-            return stored(range, UInt8.self, each: byteCount).map { WordCoder.texts($0, each: byteCount) }
         }
-        guard let read else { throw failure(range) }
-        return read
     }
 
-    private func failure(_ range: Range<Int>) -> DatasetError {
-        .readFailed(path: name, reason: "HDF5 cannot read the examples \(range.lowerBound) to \(range.upperBound)")
-    }
-
-    /// Reads neighbouring examples in the type of ``HDF5NumberType/memory``; nil if that fails.
-    private func stored<Number>(_ range: Range<Int>, _: Number.Type, each: Int = 1) -> [Number]? {
-        var isRead = false
-        let count = range.count * width * each
-        let values = [Number](unsafeUninitializedCapacity: count) { buffer, initialized in
-            let (part, memory) = Self.select(
-                range, of: dimensions, counting: sizes[0] == dimensions.first ? 0 : dimensions.count - 1, in: array)
-            isRead = H5Dread(array, type.memory, memory, part, shim_h5_default(), buffer.baseAddress) >= 0
-            H5Sclose(memory)
-            H5Sclose(part)
-            initialized = isRead ? count : 0
+    /// Reads neighbouring examples in the type of ``HDF5NumberType/memory``.
+    private func stored<Number>(_ range: Range<Int>, _: Number.Type, each: Int = 1) throws(DatasetError) -> [Number] {
+        let (count, counting) = (
+            sizes.dropFirst().reduce(range.count * each, *),
+            sizes.first ?? 1 == dimensions.first ? 0 : dimensions.count - 1
+        )
+        return try [Number](count: count) { (buffer) throws(DatasetError) in
+            let isRead = Self.withLibrary {
+                let (part, memory) = Self.select(range, of: dimensions, counting: counting, in: array)
+                defer { _ = (H5Sclose(memory), H5Sclose(part)) }
+                return H5Dread(array, type.memory, memory, part, shim_h5_default(), buffer.baseAddress) >= 0
+            }
+            if isRead { return }
+            throw .readFailed(
+                path: name, reason: "HDF5 cannot read the examples \(range.lowerBound) to \(range.upperBound)")
         }
-        return isRead ? values : nil
-    }
-
-    private static func checkAccess(_ path: String) throws(DatasetError) {
-        guard access(path, R_OK) == 0 else { throw .unreadable(path: path, reason: systemErrorText()) }
     }
 
     /// Opens a file for reading, and returns its number in the library.
-    static func openFile(_ path: String) throws(DatasetError) -> hid_t {
+    private static func openFile(_ path: String) throws(DatasetError) -> hid_t {
+        guard access(path, R_OK) == 0 else { throw .unreadable(path: path, reason: systemErrorText()) }
         let file = shim_h5_open_to_read(path, 1)
         if file >= 0 { return file }
         // HDF5 locks the files that it reads. Some file systems of clusters have no locks, and reading needs none.
@@ -152,13 +132,9 @@ package final class HDF5Array: NumberArray {
                 + "close it there")
     }
 
-    private typealias Opened = (
-        file: hid_t, array: hid_t, dimensions: [Int], type: HDF5NumberType, conventions: AttributeConventions,
-        firstDimension: FirstDimension, isReversed: Bool, unit: String?
-    )
-
-    private static func open(_ path: String, _ wanted: String) throws(DatasetError) -> Opened {
-        let file = try openFile(path)
+    /// The caller holds the library's lock.
+    private init(_ path: String, _ wanted: String) throws(DatasetError) {
+        let (file, name) = (try Self.openFile(path), "\(path), \(wanted)")
         var array: hid_t = -1
         var isOpen = false
         defer {
@@ -176,35 +152,33 @@ package final class HDF5Array: NumberArray {
             end -= 1
         }
         guard array >= 0 else {
-            let contents = contents(below: file, prefix: "")
-            if let closed = contents.closed.first(where: { $0.name == wanted }) {
-                throw .badArray(name: "\(path), \(wanted)", problem: closed.problem)
+            var contents = ArrayContents()
+            Self.list(file, prefix: "", into: &contents)
+            if let closed = contents.closed.first(where: { $0.hasPrefix(wanted + ": ") }) {
+                throw .badArray(name: name, problem: String(closed.dropFirst(wanted.count + 2)))
             }
-            throw .noArray(path: path, wanted: wanted, found: contents.found.arrays.joined(separator: ", "))
+            throw .noArray(path: path, wanted: wanted, found: contents.arrays.joined(separator: ", "))
         }
         let (space, stored) = (H5Dget_space(array), H5Dget_type(array))
         defer {
             H5Tclose(stored)
             H5Sclose(space)
         }
-        var (dimensions, most) = ([hsize_t](), [hsize_t]())
-        if H5Sget_simple_extent_type(space) != H5S_NULL {
-            dimensions = [hsize_t](repeating: 0, count: Int(max(0, H5Sget_simple_extent_ndims(space))))
-            most = dimensions
-            H5Sget_simple_extent_dims(space, &dimensions, &most)
-        } else {
-            dimensions = [0]
-        }
+        var dimensions = [hsize_t](repeating: 0, count: Int(max(0, H5Sget_simple_extent_ndims(space))))
+        var most = dimensions
+        H5Sget_simple_extent_dims(space, &dimensions, &most)
         let attributes = HDF5Attributes(object: array)
         let (type, conventions): (HDF5NumberType, AttributeConventions)
         do throws(ArrayProblem) {
-            if dimensions.contains(0) || attributes.value("MATLAB_empty") == .numbers([1]) { throw .empty }
-            if attributes.value("MATLAB_class") == .text("char") { throw .words }
+            if H5Sget_simple_extent_npoints(space) == 0 || attributes.value("MATLAB_empty")?.numbers == [1] {
+                throw .empty
+            }
+            if attributes.value("MATLAB_class")?.text == "char" { throw .words }
             if shim_h5_can_decompress(array) == 0 {
                 throw ArrayProblem(
                     "it is compressed in a way that HDF5 does not know by itself; save it with gzip compression")
             }
-            if let source = missingSource(of: array, path: path) {
+            if let source = Self.missingSource(of: array, path: path) {
                 throw ArrayProblem(
                     "its numbers are in the file \(source), which is not there; copy it into the same folder")
             }
@@ -217,14 +191,17 @@ package final class HDF5Array: NumberArray {
                 throw error
             }
         } catch {
-            throw .badArray(name: "\(path), \(wanted)", problem: error.text)
+            throw .badArray(name: name, problem: error.text)
         }
         isOpen = true
-        let grows = most.first.map { $0 > dimensions[0] } ?? false
-        return (
-            file, array, dimensions.map(Int.init), type, conventions, attributes.firstDimension(grows: grows),
-            attributes.value("MATLAB_class") != nil, attributes.value("units")?.unit
-        )
+        (self.name, self.file, self.array, self.type, self.conventions) = (name, file, array, type, conventions)
+        self.dimensions = dimensions.map(Int.init)
+        firstDimension = attributes.firstDimension(grows: most.first.map { $0 > dimensions[0] } ?? false)
+        (isReversed, unit) = (attributes.value("MATLAB_class") != nil, attributes.value("units")?.unit)
+        // MATLAB has neither numbers nor lists without two dimensions.
+        let isVector = isReversed && dimensions.first == 1 && dimensions.count == 2
+        let outer = isVector ? self.dimensions.filter { $0 > 1 } : self.dimensions
+        sizes = (outer.isEmpty && !type.sizes.isEmpty ? [1] : outer) + type.sizes
     }
 
     /// A file that a virtual array needs, but that is missing. The library would return zeros.
@@ -253,52 +230,35 @@ package final class HDF5Array: NumberArray {
         return (space, H5Screate_simple(Int32(count.count), count, nil))
     }
 
-    /// The names of the arrays in a group, and of what cannot be opened.
-    private struct Contents: Sendable {
-        var found = ArrayContents()
-        var closed: [(name: String, problem: String)] = []
-    }
-
-    /// What is in a group and the groups inside it, up to `depth` levels. A group can contain itself.
-    private static func contents(below group: hid_t, prefix: String, depth: Int = 8) -> Contents {
+    /// Adds what is in a group and the groups inside it, up to `depth` levels. A group can contain itself.
+    private static func list(_ group: hid_t, prefix: String, depth: Int = 8, into contents: inout ArrayContents) {
         var information = H5G_info_t()
-        guard depth > 0, H5Gget_info(group, &information) >= 0 else { return Contents() }
-        var contents = Contents()
+        guard depth > 0, H5Gget_info(group, &information) >= 0 else { return }
         for index in 0..<information.nlinks {
             var buffer = [CChar](repeating: 0, count: 1024)
             let length = H5Lget_name_by_idx(
                 group, ".", H5_INDEX_NAME, H5_ITER_INC, index, &buffer, buffer.count, shim_h5_default())
             guard length > 0 else { continue }
-            let name = String(decoding: buffer.prefix(Int(length)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            let name = String(field: buffer)
             // PyTables keeps its indexes in such groups, and MATLAB the content of cells.
             if name.hasPrefix("_i_") || name.hasPrefix("#") { continue }
             let object = H5Oopen(group, name, shim_h5_default())
             guard object >= 0 else {
-                contents.closed.append((prefix + name, problem(ofClosed: name, in: group)))
+                contents.closed.append("\(prefix)\(name): \(problem(ofClosed: name, in: group))")
                 continue
             }
             switch H5Iget_type(object) {
-            case H5I_DATASET:
-                if HDF5Attributes(object: object).areOfEmptyDimension { break }
+            case H5I_DATASET where !HDF5Attributes(object: object).areOfEmptyDimension:
                 let type = H5Dget_type(object)
-                let columns = HDF5NumberType.tableColumns(type)
+                contents.add(prefix + name, columns: HDF5NumberType.tableColumns(type))
                 H5Tclose(type)
-                contents.found.add(prefix + name, columns: columns)
-            case H5I_GROUP:
-                if case .text(let type) = HDF5Attributes(object: object).value("pandas_type"), type.hasPrefix("frame") {
-                    contents.found.frames.append(prefix + name)
-                    break
-                }
-                let inner = Self.contents(below: object, prefix: prefix + name + "/", depth: depth - 1)
-                contents.found.arrays += inner.found.arrays
-                contents.found.tables += inner.found.tables
-                contents.found.frames += inner.found.frames
-                contents.closed += inner.closed
+            case H5I_GROUP where HDF5Attributes(object: object).value("pandas_type")?.text.hasPrefix("frame") == true:
+                contents.frames.append(prefix + name)
+            case H5I_GROUP: list(object, prefix: prefix + name + "/", depth: depth - 1, into: &contents)
             default: break
             }
             H5Oclose(object)
         }
-        return contents
     }
 
     /// Why something that has a name in a group cannot be opened.
@@ -313,14 +273,12 @@ package final class HDF5Array: NumberArray {
 extension HDF5Array {
     /// Lists what a file holds. Throws: if it is not an HDF5 file.
     static func contents(of path: String) throws(DatasetError) -> ArrayContents {
-        try checkAccess(path)
-        return try withLibrary { () throws(DatasetError) in
+        try withLibrary { () throws(DatasetError) in
             let file = try openFile(path)
             defer { H5Fclose(file) }
-            let contents = contents(below: file, prefix: "")
-            var found = contents.found
-            found.closed = contents.closed.map { "\($0.name): \($0.problem)" }
-            return found
+            var contents = ArrayContents()
+            list(file, prefix: "", into: &contents)
+            return contents
         }
     }
 

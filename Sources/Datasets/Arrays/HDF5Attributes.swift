@@ -6,15 +6,15 @@ struct HDF5Attributes {
     let object: hid_t
 
     /// Nil if there is no such attribute, or if it holds neither numbers nor a single text.
-    func value(_ name: String) -> AttributeConventions.Value? {
+    func value(_ name: String) -> Attribute? {
         let count = shim_h5_read_numbers(object, name, nil, 0)
         if count > 0 {
             var numbers = [Double](repeating: 0, count: Int(count))
-            return shim_h5_read_numbers(object, name, &numbers, count) == count ? .numbers(numbers) : nil
+            return shim_h5_read_numbers(object, name, &numbers, count) == count ? Attribute(numbers: numbers) : nil
         }
         var text = [CChar](repeating: 0, count: 256)
         guard shim_h5_read_text(object, name, &text, text.count) == 1 else { return nil }
-        return .text(String(field: text))
+        return Attribute(text: String(field: text))
     }
 
     /// The attributes that list several texts, by their names. CF lists classes in one text.
@@ -39,16 +39,14 @@ struct HDF5Attributes {
     }
 
     /// True for a dimension of a NetCDF file that has no numbers of its own.
-    var areOfEmptyDimension: Bool {
-        if case .text(let name) = value("NAME") { name.hasPrefix("This is a netCDF dimension but not") } else { false }
-    }
+    var areOfEmptyDimension: Bool { value("NAME")?.text.hasPrefix("This is a netCDF dimension but not") == true }
 
     /// What the file says about the first dimension of the array. `grows` is true if more can be added along it.
     func firstDimension(grows: Bool) -> FirstDimension {
         let other = shim_h5_open_scale(object, 0)
         defer { if other >= 0 { H5Oclose(other) } }
         // A coordinate describes its own dimension.
-        let scale = other < 0 && value("CLASS") == .text("DIMENSION_SCALE") ? object : other
+        let scale = other < 0 && value("CLASS")?.text == "DIMENSION_SCALE" ? object : other
         guard scale >= 0 else { return grows ? .counts : .unknown }
         return FirstDimension(
             name: Self.path(of: scale).split(separator: "/").last.map(String.init) ?? "", grows: grows,

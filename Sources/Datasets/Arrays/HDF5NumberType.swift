@@ -1,15 +1,16 @@
 import CDMDHDF5
+import DMDFiles
 
 /// How the numbers of an HDF5 array are stored, and in which type the library should return them.
 ///
 /// An element of the array can itself be an array, or a row of a table, of which one column is read.
 struct HDF5NumberType: Sendable {
     /// The type in which the library returns an element; its owner closes it.
-    let memory: hid_t
+    private(set) var memory: hid_t
     /// The sizes of an element that is an array.
-    let sizes: [Int]
-    let numbers: StoredNumberType
-    let element: Element
+    private(set) var sizes: [Int] = []
+    private(set) var numbers = NumberKind.uint8
+    private(set) var element = Element.double
     /// The names of an enumeration, by their numbers.
     private(set) var classes: [String] = []
 
@@ -28,14 +29,12 @@ struct HDF5NumberType: Sendable {
     init(_ type: hid_t, column: String) throws(ArrayProblem) {
         let kind = H5Tget_class(type)
         let byteCount = H5Tget_size(type)
+        func numberKind(_ letter: String) -> NumberKind { NumberKind(rawValue: letter + "\(byteCount)") ?? .float64 }
         switch kind {
         case H5T_INTEGER, H5T_ENUM, H5T_FLOAT:
             guard column.isEmpty else { throw .noColumn }
-            self.init(
-                memory: H5Tcopy(shim_h5_float64()), sizes: [],
-                numbers: StoredNumberType(
-                    kind: kind == H5T_FLOAT ? .float : Self.isSigned(type) ? .signed : .unsigned, byteCount: byteCount),
-                element: .double)
+            memory = H5Tcopy(shim_h5_float64())
+            numbers = numberKind(kind == H5T_FLOAT ? "f" : Self.isSigned(type) ? "i" : "u")
             classes = (kind == H5T_ENUM && byteCount <= 8 ? Self.columns(type) : []).enumerated().map { index, name in
                 var number = 0
                 H5Tget_member_value(type, UInt32(index), &number)
@@ -44,9 +43,7 @@ struct HDF5NumberType: Sendable {
         // PyTables stores true and false as bits.
         case H5T_BITFIELD where shim_h5_bits(byteCount) >= 0:
             guard column.isEmpty else { throw .noColumn }
-            self.init(
-                memory: H5Tcopy(shim_h5_bits(byteCount)), sizes: [],
-                numbers: StoredNumberType(kind: .unsigned, byteCount: byteCount), element: .bits)
+            (memory, numbers, element) = (H5Tcopy(shim_h5_bits(byteCount)), numberKind("u"), .bits)
         case H5T_ARRAY:
             let element = H5Tget_super(type)
             defer { H5Tclose(element) }
@@ -54,9 +51,8 @@ struct HDF5NumberType: Sendable {
             defer { H5Tclose(inner.memory) }
             var dimensions = [hsize_t](repeating: 0, count: Int(max(0, H5Tget_array_ndims(type))))
             H5Tget_array_dims2(type, &dimensions)
-            self.init(
-                memory: H5Tarray_create2(inner.memory, UInt32(dimensions.count), dimensions),
-                sizes: dimensions.map(Int.init) + inner.sizes, numbers: inner.numbers, element: inner.element)
+            memory = H5Tarray_create2(inner.memory, UInt32(dimensions.count), dimensions)
+            (sizes, numbers, self.element) = (dimensions.map(Int.init) + inner.sizes, inner.numbers, inner.element)
         case H5T_COMPOUND:
             let names = Self.columns(type)
             guard let name = names.first(where: { column == $0 || column.hasPrefix($0 + "/") }) else {
@@ -66,16 +62,13 @@ struct HDF5NumberType: Sendable {
             defer { H5Tclose(member) }
             let inner = try Self(member, column: String(column.dropFirst(name.count + 1)))
             defer { H5Tclose(inner.memory) }
-            let memory = H5Tcreate(H5T_COMPOUND, H5Tget_size(inner.memory))
+            self = inner
+            memory = H5Tcreate(H5T_COMPOUND, H5Tget_size(inner.memory))
             H5Tinsert(memory, name, 0, inner.memory)
-            self.init(memory: memory, sizes: inner.sizes, numbers: inner.numbers, element: inner.element)
-            classes = inner.classes
         case H5T_STRING:
             guard column.isEmpty else { throw .noColumn }
-            self.init(
-                memory: H5Tget_native_type(type, H5T_DIR_DEFAULT), sizes: [],
-                numbers: StoredNumberType(kind: .unsigned, byteCount: 1),
-                element: .text(byteCount: H5Tis_variable_str(type) > 0 ? nil : byteCount))
+            memory = H5Tget_native_type(type, H5T_DIR_DEFAULT)
+            element = .text(byteCount: H5Tis_variable_str(type) > 0 ? nil : byteCount)
         case H5T_VLEN: throw .lists
         case H5T_REFERENCE:
             throw ArrayProblem(
@@ -83,10 +76,6 @@ struct HDF5NumberType: Sendable {
         default:
             throw ArrayProblem("it holds dates, or bytes that only the program knows that wrote them; save numbers")
         }
-    }
-
-    private init(memory: hid_t, sizes: [Int], numbers: StoredNumberType, element: Element) {
-        (self.memory, self.sizes, self.numbers, self.element) = (memory, sizes, numbers, element)
     }
 
     private static func isSigned(_ type: hid_t) -> Bool {

@@ -9,17 +9,17 @@ import Synchronization
 struct NPYFile: Sendable {
     static let signature: [UInt8] = [0x93] + Array("NUMPY".utf8)
 
-    fileprivate let name: String
-    fileprivate let content: any ByteSource
-    fileprivate let firstByte: Int
-    fileprivate let dimensions: [Int]
+    private let name: String
+    private let content: any ByteSource
+    private let firstByte: Int
+    private let dimensions: [Int]
     /// True if the first dimension runs fastest, as in Fortran and in many tables of pandas.
-    fileprivate let isInFortranOrder: Bool
+    private let isInFortranOrder: Bool
     /// The parts of an element: one without a name, or the columns of a table.
     private var members: [Member] = []
-    fileprivate var elementByteCount = 0
+    private var elementByteCount = 0
 
-    fileprivate struct Member {
+    private struct Member {
         let name: String
         /// NumPy's name, such as `<f4`.
         let type: String
@@ -99,7 +99,7 @@ struct NPYFile: Sendable {
     var columns: [String] { members.map(\.name).filter { !$0.isEmpty } }
 
     /// A column, or the whole of a plain array if `column` is empty.
-    func array(_ column: String) throws(DatasetError) -> any NumberArray {
+    func array(_ column: String) throws(DatasetError) -> NumberArray {
         guard let member = members.first(where: { $0.name == column }) else {
             if column.isEmpty { throw .badArray(name: name, problem: ArrayProblem.table(columns: columns).text) }
             guard columns.isEmpty else { throw .noArray(path: name, wanted: column, found: columns.listed(most: 40)) }
@@ -112,14 +112,20 @@ struct NPYFile: Sendable {
         func refusal(_ problem: ArrayProblem) -> DatasetError { .badArray(name: name, problem: problem.text) }
         if member.bytes.isEmpty { throw refusal(.empty) }
         if let type = NumberType(member.type) {
-            return NPYArray(name: name, sizes: sizes.isEmpty ? [1] : sizes, file: self, member: member, type: type)
+            let first = column.isEmpty ? FirstDimension.unknown : .counts
+            return NumberArray(name: name, sizes: sizes, kind: type.kind, firstDimension: first) {
+                range throws(DatasetError) in try examples(range, of: member, type)
+            }
         }
         if let form = TimeForm(numpyType: member.type), !sizes.isEmpty, sizes.reduce(1, *) == sizes[0] {
-            return NPYTimes(name: name, sizes: sizes, file: self, member: member, form: form)
+            return NumberArray(name: name, sizes: sizes, kind: .float64, firstDimension: .counts, time: form) {
+                range throws(DatasetError) in
+                try bytes(of: member, range).withUnsafeBytes { $0.bindMemory(to: Int.self).map(form.seconds) }
+            }
         }
         switch member.type.dropFirst().first {
         case "U", "S":
-            return try WordArray(name: name, sizes: sizes) { range throws(DatasetError) in
+            return try NumberArray(name: name, sizes: sizes) { range throws(DatasetError) in
                 let bytes = try bytes(of: member, range)
                 guard member.type.contains("U") else { return WordCoder.texts(bytes, each: member.bytes.count) }
                 let codes = NumberType(.uint32, isBigEndian: member.type.hasPrefix(">")).doubles(bytes)
@@ -138,8 +144,31 @@ struct NPYFile: Sendable {
         }
     }
 
+    private func examples(_ range: Range<Int>, of member: Member, _ type: NumberType) throws(DatasetError) -> [Double] {
+        func numbers(_ places: Range<Int>) throws(DatasetError) -> [Double] {
+            type.doubles(try bytes(of: member, places))
+        }
+        guard let count = dimensions.first else {
+            let width = member.sizes.dropFirst().reduce(1, *)
+            return Array(try numbers(0..<1)[range.lowerBound * width..<range.upperBound * width])
+        }
+        let (elements, each) = (dimensions.dropFirst().reduce(1, *), member.sizes.reduce(1, *))
+        guard isInFortranOrder else { return try numbers(range.lowerBound * elements..<range.upperBound * elements) }
+        // The file has the first elements of all examples, then the second ones, and so on, with the first dimension fastest.
+        let order = dimensions.indices.dropFirst().map { axis in
+            (0..<dimensions[axis]).map { dimensions[1..<axis].reduce($0 * count, *) }
+        }
+        var values = [Double](repeating: 0, count: range.count * elements * each)
+        for (place, first) in order.places.enumerated() {
+            for (index, number) in try numbers(first + range.lowerBound..<first + range.upperBound).enumerated() {
+                values[(index / each * elements + place) * each + index % each] = number
+            }
+        }
+        return values
+    }
+
     /// A member's bytes in the elements at these places of the file.
-    fileprivate func bytes(of member: Member, _ places: Range<Int>) throws(DatasetError) -> [UInt8] {
+    private func bytes(of member: Member, _ places: Range<Int>) throws(DatasetError) -> [UInt8] {
         let size = elementByteCount
         func read(_ part: Range<Int>) throws(DatasetError) -> [UInt8] {
             try content.bytes(firstByte + part.lowerBound * size..<firstByte + part.upperBound * size)
@@ -156,68 +185,6 @@ struct NPYFile: Sendable {
             }
         }
         return own
-    }
-}
-
-/// The numbers of an npy file, or of one of its columns.
-private struct NPYArray: NumberArray {
-    let name: String
-    let sizes: [Int]
-    let file: NPYFile
-    let member: NPYFile.Member
-    let type: NumberType
-
-    var kind: NumberKind { type.kind }
-    var isSingleNumber: Bool { file.dimensions.isEmpty && member.sizes.isEmpty }
-    var firstDimension: FirstDimension { member.name.isEmpty ? .unknown : .counts }
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        if file.dimensions.isEmpty {
-            return Array(try numbers(0..<1)[range.lowerBound * width..<range.upperBound * width])
-        }
-        let elements = file.dimensions.dropFirst().reduce(1, *)
-        guard file.isInFortranOrder else {
-            return try numbers(range.lowerBound * elements..<range.upperBound * elements)
-        }
-        // The file has the first elements of all examples, then the second ones, and so on.
-        let (width, each) = (width, width / elements)
-        var values = [Double](repeating: 0, count: range.count * width)
-        for place in 0..<elements {
-            // The place of an element in an example, with the last dimension fastest, becomes that with the first fastest.
-            var (rest, column) = (place, 0)
-            for (index, size) in file.dimensions.enumerated().dropFirst().reversed() {
-                column += rest % size * file.dimensions[1..<index].reduce(1, *)
-                rest /= size
-            }
-            let numbers = try numbers(column * count + range.lowerBound..<column * count + range.upperBound)
-            for (index, number) in numbers.enumerated() {
-                values[index / each * width + place * each + index % each] = number
-            }
-        }
-        return values
-    }
-
-    private func numbers(_ places: Range<Int>) throws(DatasetError) -> [Double] {
-        type.doubles(try file.bytes(of: member, places))
-    }
-}
-
-/// A column of NumPy's `datetime64` or `timedelta64`.
-private struct NPYTimes: NumberArray {
-    let name: String
-    let sizes: [Int]
-    let file: NPYFile
-    let member: NPYFile.Member
-    let form: TimeForm
-
-    let kind = NumberKind.float64
-    let firstDimension = FirstDimension.counts
-    var time: TimeForm? { form }
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        try file.bytes(of: member, range).withUnsafeBytes { bytes in
-            (0..<range.count).map { form.seconds(ticks: bytes.loadUnaligned(fromByteOffset: 8 * $0, as: Int.self)) }
-        }
     }
 }
 

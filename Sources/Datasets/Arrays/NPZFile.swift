@@ -43,7 +43,7 @@ struct NPZFile {
         names.reduce(into: ArrayContents()) { $0.add($1, columns: (try? open($1))?.columns ?? []) }
     }
 
-    func array(_ name: String) throws(DatasetError) -> any NumberArray {
+    func array(_ name: String) throws(DatasetError) -> NumberArray {
         let stem = members[name] == nil ? names.first { name.hasPrefix($0 + "/") } ?? name : name
         return try open(stem).array(String(name.dropFirst(stem.count + 1)))
     }

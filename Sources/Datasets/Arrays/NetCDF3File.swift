@@ -14,11 +14,16 @@ struct NetCDF3File {
     private struct Variable {
         let name: String
         let dimensions: [Int]
-        let attributes: [String: AttributeConventions.Value]
+        let attributes: [String: Attribute]
         /// Nil for characters.
         let type: NumberType?
         let firstByte: Int
     }
+
+    /// The types, which the file numbers from 1. Nil stands for characters.
+    static let kinds: [NumberKind?] = [
+        .int8, nil, .int16, .int32, .float32, .float64, .uint8, .uint16, .uint32, .int64, .uint64,
+    ]
 
     static func isNetCDF3(_ start: [UInt8]) -> Bool {
         start.starts(with: Array("CDF".utf8)) && start.count > 3 && [1, 2, 5].contains(start[3])
@@ -38,11 +43,10 @@ struct NetCDF3File {
             var places: [Int] = []
             for _ in 0..<(try header.length()) { places.append(try header.count()) }
             let attributes = try header.attributes()
-            let code = try header.integer(4)
+            let type = try header.type()
             _ = try header.count()
             return Variable(
-                name: name, dimensions: places, attributes: attributes, type: Header.types[code].flatMap { $0 },
-                firstByte: try header.offset())
+                name: name, dimensions: places, attributes: attributes, type: type, firstByte: try header.offset())
         }
         let sizes = dimensions.map(\.size)
         guard sizes.allSatisfy({ $0 >= 0 }),
@@ -71,7 +75,7 @@ struct NetCDF3File {
         variables.first { $0.name == name }?.dimensions.map { dimensions[$0].name }
     }
 
-    func array(_ name: String) throws(DatasetError) -> any NumberArray {
+    func array(_ name: String) throws(DatasetError) -> NumberArray {
         guard let variable = variables.first(where: { $0.name == name }) else {
             throw .noArray(path: file.path, wanted: name, found: names.joined(separator: ", "))
         }
@@ -92,12 +96,20 @@ struct NetCDF3File {
         do throws(ArrayProblem) {
             guard let type = variable.type else { throw .words }
             if isEmpty { throw .empty }
-            return NetCDF3Array(
-                name: arrayName, sizes: sizes.isEmpty ? [1] : sizes, isSingleNumber: sizes.isEmpty,
-                unit: variable.attributes["units"]?.unit,
-                firstDimension: firstDimension(of: variable, grows: grows), file: file, type: type,
-                conventions: try AttributeConventions(type.stored, isNetCDF: true) { variable.attributes[$0] },
-                firstByte: variable.firstByte, recordByteCount: grows ? recordByteCount : nil)
+            let conventions = try AttributeConventions(type.kind, isNetCDF: true) { variable.attributes[$0] }
+            let size = sizes.dropFirst().reduce(type.byteCount, *)
+            return NumberArray(
+                name: arrayName, sizes: sizes, kind: conventions.kind,
+                firstDimension: firstDimension(of: variable, grows: grows), unit: variable.attributes["units"]?.unit
+            ) { range throws(DatasetError) in
+                // Examples that lie in records are no neighbours.
+                var bytes: [UInt8] = []
+                for run in grows ? range.map({ $0..<$0 + 1 }) : [range] {
+                    let start = variable.firstByte + run.lowerBound * (grows ? recordByteCount : size)
+                    bytes += try file.bytes(start..<start + run.count * size)
+                }
+                return conventions.meanings(type.doubles(bytes))
+            }
         } catch {
             throw .badArray(name: arrayName, problem: error.text)
         }
@@ -111,37 +123,6 @@ struct NetCDF3File {
     }
 }
 
-private struct NetCDF3Array: NumberArray {
-    let name: String
-    let sizes: [Int]
-    let isSingleNumber: Bool
-    let unit: String?
-    let firstDimension: FirstDimension
-    let file: OpenFile
-    let type: NumberType
-    let conventions: AttributeConventions
-    let firstByte: Int
-    /// The bytes between examples that lie in records; nil for others.
-    let recordByteCount: Int?
-
-    var kind: NumberKind { conventions.kind }
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        let size = width * type.byteCount
-        var bytes: [UInt8] = []
-        if let recordByteCount {
-            bytes.reserveCapacity(range.count * size)
-            for example in range {
-                let start = firstByte + example * recordByteCount
-                bytes += try file.bytes(start..<start + size)
-            }
-        } else {
-            bytes = try file.bytes(firstByte + range.lowerBound * size..<firstByte + range.upperBound * size)
-        }
-        return conventions.areAbsent ? type.doubles(bytes) : type.doubles(bytes).map(conventions.meaning)
-    }
-}
-
 /// Reads the header of a NetCDF-3 file from the beginning to the end.
 private struct Header {
     private let file: OpenFile
@@ -150,12 +131,6 @@ private struct Header {
     private var place = 4
     private var buffer: [UInt8] = []
     private var bufferStart = 0
-
-    /// The numbers of the types in the file. Characters have none.
-    static let types: [Int: NumberType?] = [
-        1: .big(.int8), 2: nil, 3: .big(.int16), 4: .big(.int32), 5: .big(.float32), 6: .big(.float64), 7: .big(.uint8),
-        8: .big(.uint16), 9: .big(.uint32), 10: .big(.int64), 11: .big(.uint64),
-    ]
 
     init(_ file: OpenFile) throws(DatasetError) {
         self.file = file
@@ -190,6 +165,13 @@ private struct Header {
 
     mutating func offset() throws(DatasetError) -> Int { try integer(version == 1 ? 4 : 8) }
 
+    /// Nil for characters.
+    mutating func type() throws(DatasetError) -> NumberType? {
+        let place = try integer(4) - 1
+        guard NetCDF3File.kinds.indices.contains(place) else { throw .corruptFile(source: file.path) }
+        return NetCDF3File.kinds[place].map { NumberType($0, isBigEndian: true) }
+    }
+
     /// What stands for a number of records that nobody knew.
     var unknownCount: Int { version == 5 ? -1 : 0xFFFF_FFFF }
 
@@ -213,21 +195,14 @@ private struct Header {
         return elements
     }
 
-    mutating func attributes() throws(DatasetError) -> [String: AttributeConventions.Value] {
+    mutating func attributes() throws(DatasetError) -> [String: Attribute] {
         let all = try list(12) { (header) throws(DatasetError) in
-            let (name, code, count) = (try header.text(), try header.integer(4), try header.length())
-            guard let type = Self.types[code] else { throw .corruptFile(source: header.file.path) }
+            let (name, type, count) = (try header.text(), try header.type(), try header.length())
             let content = try header.padded(count * (type?.byteCount ?? 1))
             return (
-                name,
-                type.map { AttributeConventions.Value.numbers($0.doubles(content)) }
-                    ?? .text(String(decoding: content.prefix { $0 != 0 }, as: UTF8.self))
+                name, type.map { Attribute(numbers: $0.doubles(content)) } ?? Attribute(text: String(field: content))
             )
         }
         return Dictionary(all) { first, _ in first }
     }
-}
-
-extension NumberType {
-    fileprivate static func big(_ kind: NumberKind) -> NumberType { NumberType(kind, isBigEndian: true) }
 }

@@ -1,51 +1,55 @@
 package import DMDFiles
 
 /// An array of numbers in a file. Its first dimension counts the examples, which are read on demand.
-package protocol NumberArray: Sendable {
-    /// The path of the file, and the name of the array if the file has several.
-    var name: String { get }
-    /// The sizes of the dimensions, at least one.
-    var sizes: [Int] { get }
-    /// The type that holds its numbers.
-    var kind: NumberKind { get }
-    /// The classes of a column of words, sorted; its numbers are their places. Nil for an array of numbers.
-    var words: [String]? { get }
-    /// How a column of dates, times or durations writes them; nil for others.
-    var time: TimeForm? { get }
-    /// True if the array has no dimension, because it is a single number. Its `sizes` are then `[1]`.
-    var isSingleNumber: Bool { get }
-    /// True if the program that wrote the file shows the dimensions in the reverse order, as MATLAB does.
-    var isReversed: Bool { get }
-    /// What the file says about the first dimension.
-    var firstDimension: FirstDimension { get }
-    /// The unit of the numbers, as the file names it; nil if it does not.
-    var unit: String? { get }
-    /// The places that are missing in all examples, ascending; nil if there are none.
-    var mask: [Range<Int>]? { get }
-
+package struct NumberArray: Sendable {
     /// Reads neighbouring examples, one after the other. The last dimension runs fastest.
     ///
     /// Throws: if the file cannot be read any more.
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double]
+    package typealias Reader = @Sendable (Range<Int>) throws(DatasetError) -> [Double]
 
-    /// Says in which file and array an example is, and its number there.
-    func place(of example: Int) -> String
-}
+    /// The path of the file, and the name of the array if the file has several.
+    package let name: String
+    /// The sizes of the dimensions, at least one.
+    package let sizes: [Int]
+    /// The type that holds its numbers.
+    package let kind: NumberKind
+    /// The classes of a column of words, sorted; its numbers are their places. Nil for an array of numbers.
+    package internal(set) var words: [String]?
+    /// How a column of dates, times or durations writes them; nil for others.
+    package internal(set) var time: TimeForm?
+    /// True if the array has no dimension, because it is a single number. Its `sizes` are then `[1]`.
+    package let isSingleNumber: Bool
+    /// True if the program that wrote the file shows the dimensions in the reverse order, as MATLAB does.
+    package internal(set) var isReversed = false
+    /// What the file says about the first dimension.
+    let firstDimension: FirstDimension
+    /// The unit of the numbers, as the file names it; nil if it does not.
+    package let unit: String?
+    /// The places that are missing in all examples, ascending, and the reader of the numbers as they are there; nil if there are none.
+    var mask: (places: [Range<Int>], unmasked: Reader)?
+    /// False for words that are not ``WordCoder/areClasses``.
+    var isLearnable = true
+    /// Nil unless it has the numbers of such an array.
+    var hdf5: HDF5Array?
+    package internal(set) var examples: Reader
+    /// Nil if ``place(of:)`` has only the name and the number to tell.
+    var locate: (@Sendable (_ example: Int) -> String)?
 
-extension NumberArray {
-    package var words: [String]? { nil }
-    package var time: TimeForm? { nil }
-    package var isSingleNumber: Bool { false }
-    package var isReversed: Bool { false }
-    package var firstDimension: FirstDimension { .unknown }
-    package var unit: String? { nil }
-    package var mask: [Range<Int>]? { nil }
+    /// Without `sizes`, it is a single number.
+    package init(
+        name: String, sizes: [Int], kind: NumberKind, firstDimension: FirstDimension = .unknown, unit: String? = nil,
+        time: TimeForm? = nil, examples: @escaping Reader
+    ) {
+        (self.name, self.sizes, isSingleNumber, self.kind) = (name, sizes.isEmpty ? [1] : sizes, sizes.isEmpty, kind)
+        (self.firstDimension, self.unit, self.time, self.examples) = (firstDimension, unit, time, examples)
+    }
 
     package var count: Int { sizes[0] }
     /// How many numbers one example has.
     package var width: Int { sizes.dropFirst().reduce(1, *) }
 
-    package func place(of example: Int) -> String { "\(name), example \(example) (counted from 0)" }
+    /// Says in which file and array an example is, and its number there.
+    package func place(of example: Int) -> String { locate?(example) ?? "\(name), example \(example) (counted from 0)" }
 
     /// The indices of an example's number along each axis: `[3, 17]`.
     func position(_ number: Int) -> String {
@@ -87,7 +91,7 @@ package struct NumberRange: Sendable {
 
     /// Reads arrays from the beginning to the end. Those of one length are read side by side, since the columns of a table
     /// share the rows of their file.
-    package static func all(of arrays: [any NumberArray]) throws(DatasetError) -> [Self] {
+    package static func all(of arrays: [NumberArray]) throws(DatasetError) -> [Self] {
         var ranges = arrays.map { _ in Self() }
         for (count, members) in Dictionary(grouping: arrays.indices, by: { arrays[$0].count }).sorted(by: {
             $0.value[0] < $1.value[0]

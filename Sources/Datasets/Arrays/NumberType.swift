@@ -16,11 +16,6 @@ struct NumberType: Sendable {
         self.init(kind, isBigEndian: name.hasPrefix(">"))
     }
 
-    /// What the meaning of attributes depends on.
-    var stored: StoredNumberType {
-        StoredNumberType(kind: kind.isFloat ? .float : kind.isSigned ? .signed : .unsigned, byteCount: byteCount)
-    }
-
     func doubles(_ stored: [UInt8]) -> [Double] {
         switch kind {
         case .float16: all(stored, Float16.self) { Double($0) }
@@ -39,9 +34,7 @@ struct NumberType: Sendable {
         }
     }
 
-    private func all<Number, Result>(
-        _ stored: [UInt8], _ type: Number.Type, _ convert: (Number) -> Result
-    ) -> [Result] {
+    private func all<Number>(_ stored: [UInt8], _ type: Number.Type, _ convert: (Number) -> Double) -> [Double] {
         var stored = stored
         if isBigEndian && byteCount > 1 {
             for start in stride(from: 0, to: stored.count, by: byteCount) {

@@ -14,15 +14,16 @@ struct Par04File {
 
     private let path: String
     /// By ascending energy.
-    private let parts: [(megaelectronvolts: Double, showers: HDF5Array)]
+    private let parts: [(megaelectronvolts: Double, showers: NumberArray)]
     private let angle: Double?
 
     /// `arrays` are the names of all in the file. Nil if it has another form.
     init?(path: String, arrays: [String]) {
-        var parts: [(Double, HDF5Array)] = []
+        var parts: [(Double, NumberArray)] = []
         for name in arrays {
             guard let energy = Double(name), energy > 0, energy.isFinite,
-                let array = try? HDF5Array(path: path, array: name), array.sizes.count == 4, !array.holdsTexts,
+                let array = try? HDF5Array.open(path, array: name).numbers, array.sizes.count == 4,
+                array.hdf5?.holdsTexts == false,
                 array.sizes.dropFirst() == (parts.first?.1 ?? array).sizes.dropFirst()
             else { return nil }
             parts.append((1000 * energy, array))
@@ -40,39 +41,21 @@ struct Par04File {
     var names: [String] { [Self.values, "incident_energies"] + (angle == nil ? [] : ["angle"]) }
 
     /// Nil if there is no such array.
-    func array(_ name: String) -> (any NumberArray)? {
-        let counts = parts.map(\.showers.count)
-        func constants(_ numbers: [Double]) -> any NumberArray {
-            SingleNumbers(numbers: numbers, kind: .float64, counts: counts, names: parts.map(\.showers.name))
+    func array(_ name: String) -> NumberArray? {
+        let showers = parts.map(\.showers)
+        func constants(_ numbers: [Double]) -> NumberArray {
+            NumberArray(constants: numbers, kind: .float64, counts: showers.map(\.count), names: showers.map(\.name))
         }
         return switch name {
-        case Self.values: Showers(name: ArrayFile.name(of: name, in: path), parts: parts.map(\.showers))
+        case Self.values:
+            NumberArray(
+                name: ArrayFile.name(of: name, in: path), counts: showers.map(\.count),
+                sizes: Array(showers[0].sizes.dropFirst()), kind: showers[0].kind, firstDimension: .counts,
+                read: { part, range throws(DatasetError) in try showers[part].examples(range) },
+                place: { showers[$0].place(of: $1) })
         case "incident_energies": constants(parts.map(\.megaelectronvolts))
         case "angle": angle.map { angle in constants(parts.map { _ in angle }) }
         default: nil
-        }
-    }
-
-    private struct Showers: NumberArray {
-        let name: String
-        let parts: [HDF5Array]
-
-        let firstDimension = FirstDimension.counts
-        var kind: NumberKind { parts[0].kind }
-        var sizes: [Int] { [parts.reduce(0) { $0 + $1.count }] + parts[0].sizes.dropFirst() }
-        private var ranges: [Range<Int>] { parts.map(\.count).consecutiveRanges }
-
-        func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-            var numbers: [Double] = []
-            for (part, own) in zip(parts, ranges) where own.overlaps(range) {
-                let shared = range.clamped(to: own)
-                numbers += try part.examples(shared.lowerBound - own.lowerBound..<shared.upperBound - own.lowerBound)
-            }
-            return numbers
-        }
-
-        func place(of example: Int) -> String {
-            zip(parts, ranges).first { $1.contains(example) }.map { $0.place(of: example - $1.lowerBound) } ?? name
         }
     }
 }

@@ -167,12 +167,12 @@ extension ColumnSurvey {
     /// The column as classes, from a coder that has read it; nil if it must be read as numbers.
     ///
     /// Throws: if it is neither. A `badArray` lets the run go on without the column.
-    func classes(_ coder: WordCoder, _ nature: Nature, in column: String) throws(DatasetError) -> WordArray? {
-        if coder.areFew, coder.areClasses { return try WordArray(name: column, coder) }
+    func classes(_ coder: WordCoder, _ nature: Nature, in column: String) throws(DatasetError) -> NumberArray? {
+        if coder.areFew, coder.areClasses { return try NumberArray(name: column, coder) }
         switch nature {
         case .statedClasses where !coder.isFull, .codes where coder.areClasses,
             .words where coder.areClasses && !holdsNumbers:
-            return try WordArray(name: column, coder)
+            return try NumberArray(name: column, coder)
         case .statedClasses:
             throw .unusable(
                 source: column,

@@ -1,17 +1,14 @@
 import DMDFiles
 
 /// A column of words in which the classes of very few rows or people are one.
-struct JoinedClasses: NumberArray {
-    let words: [String]?
+struct JoinedClasses {
+    private(set) var array: NumberArray
     /// How many classes are joined, and their share of the rows.
     let joinedCount: Int, share: Double
-    private let array: any NumberArray
-    /// The new number of each class.
-    private let numbers: [Double]
 
     /// Nil if no class has fewer than `fewestRows` rows, of which those of one of the `people` count once. A gap tells nothing, however
     /// rare it is.
-    init?(_ array: any NumberArray, fewestRows: Int, people: (any NumberArray)?) throws(DatasetError) {
+    init?(_ array: NumberArray, fewestRows: Int, people: NumberArray?) throws(DatasetError) {
         guard let all = array.words, fewestRows > 1 else { return nil }
         var (sizes, holders) = (all.map { _ in 0 }, all.map { _ in Set<Double>() })
         var rare = Set(all.indices.filter { !["", "(missing)"].contains(all[$0]) })
@@ -26,15 +23,10 @@ struct JoinedClasses: NumberArray {
         let joined = all.indices.map { rare.contains($0) ? Field.rareClasses : all[$0] }
         let words = Set(joined).sorted()
         let places = Dictionary(uniqueKeysWithValues: words.enumerated().map { ($1, Double($0)) })
-        (self.array, self.words, numbers) = (array, words, joined.map { places[$0, default: 0] })
+        let numbers = joined.map { places[$0, default: 0] }
         (joinedCount, share) = (rare.count, Double(rare.reduce(0) { $0 + sizes[$1] }) / Double(array.count))
-    }
-
-    var name: String { array.name }
-    var sizes: [Int] { array.sizes }
-    var kind: NumberKind { array.kind }
-    func place(of example: Int) -> String { array.place(of: example) }
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        try array.examples(range).map { numbers[Int($0)] }
+        self.array = array
+        self.array.words = words
+        self.array.examples = { range throws(DatasetError) in try array.examples(range).map { numbers[Int($0)] } }
     }
 }

@@ -50,9 +50,9 @@ struct PandasFrame {
 
     /// A list of texts or numbers, as texts.
     private func labels(_ name: String) throws(DatasetError) -> [String] {
-        let array = try HDF5Array(path: path, array: name)
-        if array.holdsTexts { return try array.texts(0..<array.count) }
-        return try array.examples(0..<array.count).map { Int(exactly: $0).map(String.init) ?? "\($0)" }
+        let array = try HDF5Array.open(path, array: name)
+        if array.holdsTexts { return try array.texts(0..<array.numbers.count) }
+        return try array.examples(0..<array.numbers.count).map { Int(exactly: $0).map(String.init) ?? "\($0)" }
     }
 
     /// The names of the columns in the block that an array of the file is; empty if it is none.
@@ -65,48 +65,38 @@ struct PandasFrame {
     }
 
     /// Nil if there is no such column.
-    func array(_ name: String) throws(DatasetError) -> (any NumberArray)? {
+    func array(_ name: String) throws(DatasetError) -> NumberArray? {
         guard let (block, column) = places[name] else { return nil }
         let own = "\(path), \(group)/\(name.onOneLine)"
         let array: HDF5Array
         do throws(DatasetError) {
-            array = try HDF5Array(path: path, array: self.array(ofBlock: block))
+            array = try HDF5Array.open(path, array: self.array(ofBlock: block))
         } catch {
             guard case .badArray(_, ArrayProblem.lists.text) = error else { throw error }
             throw .badArray(name: own, problem: "pandas has pickled it; save the frame with to_hdf(…, format='table')")
         }
+        let (all, sizes) = (array.numbers, [array.numbers.count])
         if array.holdsTexts {
-            return try WordArray(name: own, sizes: [array.count]) { range throws(DatasetError) in
+            return try NumberArray(name: own, sizes: sizes) { range throws(DatasetError) in
                 let texts = try array.texts(range)
-                return stride(from: column, to: texts.count, by: array.width).map { texts[$0] }
+                return stride(from: column, to: texts.count, by: all.width).map { texts[$0] }
             }
         }
-        let numbers = BlockColumn(name: own, block: array, column: column)
+        let numbers = NumberArray(name: own, sizes: sizes, kind: all.kind, firstDimension: .counts) {
+            range throws(DatasetError) in
+            var own: [Double] = []
+            for batch in range.batches(ofRowsOf: all.width) {
+                let numbers = try all.examples(batch)
+                own += stride(from: column, to: numbers.count, by: all.width).map { numbers[$0] }
+            }
+            return own
+        }
         guard try HDF5Array.attribute(block + "_meta", of: group + "/table", in: path) == Array("category".utf8) else {
             return numbers
         }
         let categories = try labels("\(group)/meta/\(block)/meta/table/values")
-        return try WordArray(name: own, sizes: [array.count]) { range throws(DatasetError) in
+        return try NumberArray(name: own, sizes: sizes) { range throws(DatasetError) in
             try numbers.examples(range).map { categories.indices.contains(Int($0)) ? categories[Int($0)] : "" }
         }
-    }
-}
-
-private struct BlockColumn: NumberArray {
-    let name: String
-    let block: HDF5Array
-    let column: Int
-
-    let firstDimension = FirstDimension.counts
-    var sizes: [Int] { [block.count] }
-    var kind: NumberKind { block.kind }
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] {
-        var own: [Double] = []
-        for batch in range.batches(ofRowsOf: block.width) {
-            let numbers = try block.examples(batch)
-            own += stride(from: column, to: numbers.count, by: block.width).map { numbers[$0] }
-        }
-        return own
     }
 }

@@ -25,16 +25,17 @@ extension TableFile {
                 dimensions.append(header.dimension(axis ?? .init(name: "\(field.name)_\(index)"), size: size))
             }
             guard let words = field.words?.map({ Array($0.utf8) }) else {
-                let type = NetCDFType(column.kind)
+                let fitsInt32 = !column.kind.isFloat && (column.kind.byteCount < 4 || column.kind == .int32)
+                let type: NumberKind = column.kind == .float32 ? .float32 : fitsInt32 ? .int32 : .float64
                 let unit = field.unitOfTimes ?? legend?.unit
                 header.add(name, type, dimensions, attributes: unit.map { [("units", $0)] } ?? [])
-                stored.append((type.byteCount, { $1 += type.bytes($0) }))
+                stored.append((type.byteCount, { $1 += type.bigEndian($0) }))
                 continue
             }
             // So no part of a record needs padding.
             let length = (words.map(\.count).max() ?? 0) / 4 * 4 + 4
             dimensions.append(header.dimension(.init(name: field.name + "_length"), size: length))
-            header.add(name, .char, dimensions, attributes: [("_Encoding", "utf-8")])
+            header.add(name, nil, dimensions, attributes: [("_Encoding", "utf-8")])
             stored.append((length, { $1 += words[Int($0)] + repeatElement(0, count: length - words[Int($0)].count) }))
         }
         try write(header.bytes(recordCount: count))
@@ -42,30 +43,11 @@ extension TableFile {
     }
 }
 
-private enum NetCDFType: Int {
-    case char = 2
-    case int = 4, float, double
-
-    init(_ kind: NumberKind) {
-        self = kind == .float32 ? .float : !kind.isFloat && (kind.byteCount < 4 || kind == .int32) ? .int : .double
-    }
-
-    var byteCount: Int { self == .char ? 1 : self == .double ? 8 : 4 }
-
-    func bytes(_ number: Double) -> [UInt8] {
-        switch self {
-        case .char: preconditionFailure("NetCDFType: a number as characters")
-        case .int: bigEndian(Int32(number))
-        case .float: bigEndian(Float(number).bitPattern)
-        case .double: bigEndian(number.bitPattern)
-        }
-    }
-}
-
 /// What comes before the records: dimensions, variables, and the numbers of the coordinates.
 private struct NetCDFHeader {
     private struct Variable {
-        let name: String, type: NetCDFType, dimensions: [Int], attributes: [(String, String)]
+        /// The type of characters is nil.
+        let name: String, type: NumberKind?, dimensions: [Int], attributes: [(String, String)]
     }
 
     /// The first counts the records, and so has the size 0.
@@ -94,18 +76,19 @@ private struct NetCDFHeader {
         dimensions.append((name, axis, size))
         if let numbers = axis.coordinates {
             let attributes = axis.unit.map { [("units", $0)] } ?? []
-            coordinates.append(Variable(name: name, type: .double, dimensions: [number], attributes: attributes))
-            coordinateBytes += numbers.flatMap(NetCDFType.double.bytes)
+            coordinates.append(Variable(name: name, type: .float64, dimensions: [number], attributes: attributes))
+            coordinateBytes += numbers.flatMap(NumberKind.float64.bigEndian)
         }
         return number
     }
 
-    mutating func add(_ name: String, _ type: NetCDFType, _ dimensions: [Int], attributes: [(String, String)]) {
+    mutating func add(_ name: String, _ type: NumberKind?, _ dimensions: [Int], attributes: [(String, String)]) {
         records.append(Variable(name: name, type: type, dimensions: dimensions, attributes: attributes))
     }
 
     func bytes(recordCount: Int) -> [UInt8] {
-        func number(_ value: Int) -> [UInt8] { bigEndian(UInt32(value)) }
+        func number(_ value: Int) -> [UInt8] { NumberKind.uint32.bigEndian(Double(value)) }
+        func code(_ type: NumberKind?) -> [UInt8] { number(1 + (NetCDF3File.kinds.firstIndex(of: type) ?? 0)) }
         func text(_ text: String) -> [UInt8] {
             number(text.utf8.count) + text.utf8 + repeatElement(0, count: -text.utf8.count & 3)
         }
@@ -114,13 +97,15 @@ private struct NetCDFHeader {
         }
         func header(firstByte: Int) -> [UInt8] {
             let variables = coordinates + records
-            let places = variables.map { $0.dimensions.reduce($0.type.byteCount) { $0 * max(1, dimensions[$1].size) } }
+            let places = variables.map {
+                $0.dimensions.reduce($0.type?.byteCount ?? 1) { $0 * max(1, dimensions[$1].size) }
+            }
             let entries = zip(variables, places.consecutiveRanges).map { variable, bytes in
-                let attributes = variable.attributes.map { text($0) + number(NetCDFType.char.rawValue) + text($1) }
+                let attributes = variable.attributes.map { text($0) + code(nil) + text($1) }
                 let parts = [
                     text(variable.name), number(variable.dimensions.count), variable.dimensions.flatMap(number),
-                    list(12, attributes), number(variable.type.rawValue), number(bytes.count),
-                    bigEndian(firstByte + bytes.lowerBound),
+                    list(12, attributes), code(variable.type), number(bytes.count),
+                    NumberKind.int64.bigEndian(Double(firstByte + bytes.lowerBound)),
                 ]
                 return Array(parts.joined())
             }
@@ -130,8 +115,4 @@ private struct NetCDFHeader {
         }
         return header(firstByte: header(firstByte: 0).count) + coordinateBytes
     }
-}
-
-private func bigEndian(_ number: some FixedWidthInteger) -> [UInt8] {
-    withUnsafeBytes(of: number.bigEndian, Array.init)
 }

@@ -214,19 +214,25 @@ extension NumberKind {
         return self == .float32 ? "\(Float(number))" : "\(number)"
     }
 
-    /// Appends the bytes of a number that the type holds.
-    fileprivate func append(_ number: Double, to bytes: inout [UInt8]) {
+    /// The bits of a number that the type holds, in the lowest bytes.
+    private func bits(_ number: Double) -> UInt64 {
         // The largest integers have become the next power of two in float64.
-        let bits: UInt64 =
-            switch self {
-            case .float32: UInt64(Float(number).bitPattern)
-            case .float64: number.bitPattern
-            case .uint64: UInt64(exactly: number) ?? .max
-            default: UInt64(truncatingIfNeeded: Int64(exactly: number) ?? .max)
-            }
-        let count = self == .float32 ? 4 : self == .float64 ? 8 : byteCount
-        withUnsafeBytes(of: bits) { bytes += $0.prefix(count) }
+        switch self {
+        case .float32: UInt64(Float(number).bitPattern)
+        case .float64: number.bitPattern
+        case .uint64: UInt64(exactly: number) ?? .max
+        default: UInt64(truncatingIfNeeded: Int64(exactly: number) ?? .max)
+        }
     }
+
+    fileprivate func append(_ number: Double, to bytes: inout [UInt8]) {
+        withUnsafeBytes(of: bits(number)) { bytes += $0.prefix(width) }
+    }
+
+    func bigEndian(_ number: Double) -> [UInt8] { withUnsafeBytes(of: bits(number)) { $0.prefix(width).reversed() } }
+
+    /// ``byteCount``, which parses a text, without that for the usual types.
+    private var width: Int { self == .float32 || self == .int32 ? 4 : self == .float64 ? 8 : byteCount }
 }
 
 extension FixedWidthInteger {

@@ -31,7 +31,7 @@ final class TextTable: Sendable {
 
         enum Content {
             case numbers(DecimalMark, areWhole: Bool)
-            case words(WordArray)
+            case words(NumberArray)
             case times(TimeForm)
         }
 
@@ -42,7 +42,7 @@ final class TextTable: Sendable {
         var width: Int { mark == nil && time == nil ? 0 : length ?? 1 }
     }
 
-    fileprivate static let blockRows = 256
+    private static let blockRows = 256
 
     /// The names of the columns, in the order of the file.
     var names: [String] { columns.map(\.name) }
@@ -55,7 +55,7 @@ final class TextTable: Sendable {
     }
 
     /// Throws: if there is no such column, or if it holds neither numbers nor classes.
-    func array(_ name: String) throws(DatasetError) -> any NumberArray {
+    func array(_ name: String) throws(DatasetError) -> NumberArray {
         guard let index = indices[name] else {
             throw .noArray(path: path, wanted: name, found: names.listed(most: 40))
         }
@@ -63,10 +63,13 @@ final class TextTable: Sendable {
         if case .words(let words) = content { return words }
         let areWhole = if case .numbers(_, areWhole: true) = content { true } else { false }
         let unit = layout.units?.dropFirst(columns[index].cell).first?.trimmingCharacters(in: .whitespaces)
-        return TextColumn(
-            name: "\(path), column \(name.onOneLine)", kind: areWhole ? .int64 : .float64, time: columns[index].time,
-            unit: ["", "-"].contains(unit) ? nil : unit, table: self,
-            sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []), places: places[index])
+        var array = NumberArray(
+            name: "\(path), column \(name.onOneLine)", sizes: [rowCount] + (columns[index].length.map { [$0] } ?? []),
+            kind: areWhole ? .int64 : .float64, firstDimension: .counts, unit: ["", "-"].contains(unit) ? nil : unit,
+            time: columns[index].time
+        ) { rows throws(DatasetError) in try self.numbers(rows, at: self.places[index]) }
+        array.locate = { [name = array.name] in name + (self.line(ofRow: $0).map { ", line \($0)" } ?? "") }
+        return array
     }
 
     // MARK: - Opening
@@ -182,7 +185,7 @@ final class TextTable: Sendable {
                         + "\(form.text(33 * TimeForm.secondsPerDay)); data.dateOrder decides")
             }
             if let coder = coders[cell] {
-                let offsets = Column.Content.words(try WordArray(name: Field.zoneName(of: place), coder))
+                let offsets = Column.Content.words(try NumberArray(name: Field.zoneName(of: place), coder))
                 columns.append(
                     Column(name: Field.zoneName(of: name), cell: cell, length: nil, content: .success(offsets)))
             }
@@ -320,7 +323,7 @@ final class TextTable: Sendable {
         return block
     }
 
-    fileprivate func numbers(_ rows: Range<Int>, at own: Range<Int>) throws(DatasetError) -> [Double] {
+    private func numbers(_ rows: Range<Int>, at own: Range<Int>) throws(DatasetError) -> [Double] {
         let width = places.last?.upperBound ?? 0
         var (numbers, rest) = ([Double](), rows)
         numbers.reserveCapacity(rows.count * own.count)
@@ -334,7 +337,7 @@ final class TextTable: Sendable {
         return numbers
     }
 
-    fileprivate func line(ofRow row: Int) -> Int? { try? block(row / Self.blockRows).lines[row % Self.blockRows] }
+    private func line(ofRow row: Int) -> Int? { try? block(row / Self.blockRows).lines[row % Self.blockRows] }
 }
 
 /// How a text table is written.
@@ -343,19 +346,4 @@ package struct TextDialect: Sendable, Equatable, Codable {
     var separator: UInt8?
     var mark = DecimalMark.point
     var hasNames = true
-}
-
-private struct TextColumn: NumberArray {
-    let name: String
-    let kind: NumberKind
-    let time: TimeForm?
-    let unit: String?
-    let table: TextTable
-    let sizes: [Int]
-    let places: Range<Int>
-
-    let firstDimension = FirstDimension.counts
-
-    func examples(_ range: Range<Int>) throws(DatasetError) -> [Double] { try table.numbers(range, at: places) }
-    func place(of example: Int) -> String { name + (table.line(ofRow: example).map { ", line \($0)" } ?? "") }
 }

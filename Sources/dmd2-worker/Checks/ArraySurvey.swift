@@ -16,7 +16,7 @@ extension DataSurvey {
             singles.append(name)
         }
         let notes = try ArrayFile.notes(on: files, hints: hints)
-        var (findings, readable) = ([String](), [(line: Int, array: any NumberArray, doubts: [String])]())
+        var (findings, readable) = ([String](), [(line: Int, array: NumberArray, doubts: [String])]())
         for name in contents.arrays {
             let head = name.isEmpty ? (files.count == 1 ? "array: " : "") : "\(name.onOneLine): "
             do throws(DatasetError) {
@@ -63,7 +63,7 @@ extension DataSurvey {
         }
     }
 
-    private static func sizes(of array: any NumberArray) -> String {
+    private static func sizes(of array: NumberArray) -> String {
         (array.isSingleNumber ? "a single number" : array.sizes.map(NumberText.count).joined(separator: " x "))
             + (array.isReversed && array.sizes.count > 1 ? " (in MATLAB, in reverse)" : "")
     }
@@ -80,7 +80,7 @@ extension DataSurvey {
         }
     }
 
-    private static func text(_ numbers: NumberRange, of array: any NumberArray) -> String {
+    private static func text(_ numbers: NumberRange, of array: NumberArray) -> String {
         if let words = array.words { return "\(counted(words.count, "word")): \(words.listed())" }
         func note(_ examples: NumberRange.Examples, _ fault: String) -> String {
             examples.first.map {

@@ -1,17 +1,7 @@
 import DMDFiles
 
-/// A column of words that are repeated. They are classes, and the number of a row is the place of its word among all.
-struct WordArray: NumberArray {
-    let name: String
-    let words: [String]?
-    /// See ``WordCoder/areClasses``.
-    let areClasses: Bool
-    private let codes: [UInt16]
-
-    var kind: NumberKind { words?.count ?? 0 > 256 ? .uint16 : .uint8 }
-    let firstDimension = FirstDimension.counts
-    var sizes: [Int] { [codes.count] }
-
+// A column of words that are repeated. They are classes, and the number of a row is the place of its word among all.
+extension NumberArray {
     /// Throws: if the words are too many to be classes.
     init(name: String, _ coder: WordCoder) throws(DatasetError) {
         guard !coder.isFull else {
@@ -20,14 +10,13 @@ struct WordArray: NumberArray {
         let sorted = coder.places.sorted { $0.key < $1.key }
         var places = [UInt16](repeating: 0, count: sorted.count)
         for (place, word) in sorted.enumerated() { places[Int(word.value)] = UInt16(place) }
-        areClasses = coder.areClasses
-        (self.name, words, codes) = (name, sorted.map(\.key), coder.codes.map { places[Int($0)] })
+        let (codes, kind) = (coder.codes.map { places[Int($0)] }, sorted.count > 256 ? NumberKind.uint16 : .uint8)
+        self.init(name: name, sizes: [codes.count], kind: kind, firstDimension: .counts) { codes[$0].map(Double.init) }
+        (words, isLearnable) = (sorted.map(\.key), coder.areClasses)
     }
 
     /// Reads all words of an array with these sizes. Throws: if it is no column, or has too many different words.
-    init(
-        name: String, sizes: [Int], read: (Range<Int>) throws(DatasetError) -> [String]
-    ) throws(DatasetError) {
+    init(name: String, sizes: [Int], read: (Range<Int>) throws(DatasetError) -> [String]) throws(DatasetError) {
         guard let count = sizes.first, sizes.reduce(1, *) == count else {
             throw .badArray(name: name, problem: ArrayProblem.words.text)
         }
@@ -37,8 +26,6 @@ struct WordArray: NumberArray {
         }
         try self.init(name: name, coder)
     }
-
-    func examples(_ range: Range<Int>) -> [Double] { codes[range].map(Double.init) }
 }
 
 /// Numbers the words of a column as they come.
