@@ -25,8 +25,8 @@ extension ArrayTransform {
         if conditionCount == 0 { return nil }
         var place = 0
         let columns = (0..<conditionCount).map { index in
-            let own = row[index]
-            let column = conditionColumns?[index].narrowed(own) ?? own.converted(toFloat64: false)
+            let column = (conditionColumns?[index].narrowed(row[index]).joined() ?? row[index]).converted(
+                toFloat64: false)
             defer { place += column.count }
             return areLogarithms[place] ? column.logarithm : column
         }
@@ -35,24 +35,22 @@ extension ArrayTransform {
 
     /// ``decoded(_:conditions:sigmaData:)``, but in the order of the detector.
     func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
-        if let bounds { return row.atLeast(bounds.least).atMost(bounds.most) }
-        if let table { return table.decoded(row, conditions, sigmaData: sigmaData) }
-        if case .columns(let curves) = scaling {
-            return curves.decoded(whitening?.restored(row) ?? row, sigmaData: sigmaData)
-        }
         func energy() -> GraphValue { conditions[0].converted(toFloat64: false) }
-        let standard = row * values.deviations.map { $0 / sigmaData } + values.means
-        let numbers = energyDependence?.original(standard, energy: energy()) ?? standard
-        func cut(_ value: GraphValue) -> GraphValue { threshold.map { value.zero(below: $0) } ?? value }
-        switch scaling {
-        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear, .unchanged: return cut(numbers)
-        case .logarithm(let floor):
-            return cut(numbers.exponentialMinus1 * floor)
-        case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy())
-        case .shares(let parts):
-            return EnergyShares(parts: parts, hasRoots: energyDependence != nil).decoded(
-                numbers, energy: energy, cut: cut)
+        func numbers() -> GraphValue {
+            let standard = row * values.deviations.map { $0 / sigmaData } + values.means
+            return energyDependence?.original(standard, energy: energy()) ?? standard
+        }
+        func cut(_ value: GraphValue) -> GraphValue {
+            threshold.map { (value - $0).step.choosing(value, else: 0) } ?? value
+        }
+        return switch scaling {
+        case .unchanged(let levels): row.atLeast(levels.least).atMost(levels.most)
+        case .table(let table): table.decoded(row, conditions, sigmaData: sigmaData)
+        case .columns(let curves): curves.decoded(whitening?.restored(row) ?? row, sigmaData: sigmaData)
+        case .linear: cut(numbers())
+        case .logarithm(let floor): cut(numbers().exponentialMinus1 * floor)
+        case .quantiles(let quantiles): quantiles.decoded(numbers(), energy: energy())
+        case .shares(let parts): shares(parts).decoded(numbers(), energy: energy(), cut: cut)
         }
     }
 }

@@ -80,7 +80,6 @@ extension ArrayTransform {
                 layout, fields: fields.values, sample: sample, count: count ?? sample.count, whitening: strength
             ) { try survey(needsValues: true, visit: $0) }
             (scaling, values) = (.table(coding), Spread(width: coding.layout.width))
-            (threshold, negligible, energyDependence) = (nil, nil, nil)
         } else if isEarlier {
             let examples = sample.map { $0.values.map { Float($0) } }
             if let number = examples.firstIndex(where: { !$0.allSatisfy(\.isFinite) }) {
@@ -89,21 +88,17 @@ extension ArrayTransform {
             let (positive, negative) = (
                 examples.joined().filter { $0 > 0 }.sorted(), examples.firstIndex { $0.contains { $0 < 0 } }
             )
-            var scaling = Scaling.linear
+            var (scaling, scaled) = (Scaling.linear, examples)
             if kind == .log {
                 guard negative == nil, !positive.isEmpty else {
                     throw ArrayFault(negative == nil ? .nonePositive : .negative, example: negative)
                 }
                 let mean = positive.reduce(0) { $0 + Double($1) } / Double(positive.count)
-                scaling = .logarithm(
-                    floor: Float(max(mean * 1e-9, min(mean / 1000, Double(positive[positive.count / 100])))))
+                let floor = Float(max(mean * 1e-9, min(mean / 1000, Double(positive[positive.count / 100]))))
+                (scaling, scaled) = (.logarithm(floor: floor), examples.map { $0.map { log(1 + $0 / floor) } })
             }
-            (self.scaling, values) = (
-                scaling, Spread(examples.map { Self.scaled($0, scaling, energy: 1, hasRoots: false) })
-            )
-            (threshold, negligible, energyDependence) = (
-                negative == nil ? positive.first.map { $0 / 2 } : nil, nil, nil
-            )
+            (self.scaling, values) = (scaling, Spread(scaled))
+            threshold = negative == nil ? positive.first.map { $0 / 2 } : nil
         } else {
             let shape = ExampleShape(arraySizes: sizes)
             let isRow = fields.values.count > 1 && sizes.count == 1 || shape.gridSizes.isEmpty
@@ -114,7 +109,6 @@ extension ArrayTransform {
                 ? ColumnCurves(pixelsLike: examples, all: visitAll)
                 : ColumnCurves(kind, isRow: isRow, sample: examples, count: count ?? sample.count, all: visitAll)
             (scaling, values) = (.columns(curves), Spread(width: curves.width))
-            (threshold, negligible, energyDependence) = (nil, nil, nil)
             if strength > 0 {
                 whitening = Whitening(
                     sample.enumerated().map { curves.encoded(ordered($1.values), number: $0, sigmaData: 1) },
@@ -136,7 +130,6 @@ extension ArrayTransform {
     ) {
         (self.sizes, conditionWidths, self.fields) = (sizes, fields.conditions.map(\.width), fields)
         (scaling, values) = (.unchanged(ValueLevels(sample.map(\.values))), Spread(width: sizes.reduce(1, *)))
-        (cellPlaces, threshold, negligible, energyDependence) = (nil, nil, nil, nil)
         let channels = ranges.joinedInChannels(ofArrays: arrays.map(\.sizes))
         conditionColumns = zip(arrays, arrays.map(\.width).consecutiveRanges).flatMap { array, places in
             channels[places].map { ConditionColumn(range: $0, classCount: array.classCount) }
@@ -150,8 +143,7 @@ extension ArrayTransform {
         let labels = classes == 0 ? [] : [Field(name: "label", words: (0..<classes).map { "class \($0)" })]
         (sizes, conditionWidths) = (network.imageShape.sizes, labels.map(\.width))
         fields = Fields(values: [Field(name: "pixels from -1 to 1", sizes: sizes, kind: .float32)], conditions: labels)
-        (scaling, cellPlaces, threshold, negligible, energyDependence) = (.linear, nil, nil, nil, nil)
-        values = Spread(width: sizes.reduce(1, *), deviation: Float(network.sigmaData))
+        (scaling, values) = (.linear, Spread(width: sizes.reduce(1, *), deviation: Float(network.sigmaData)))
         conditionColumns = labels.map { ConditionColumn(of: $0, range: 0...Double(classes - 1), sample: []) }
         (areLogarithms, conditions) = (Array(repeating: false, count: classes), Spread(width: classes))
     }

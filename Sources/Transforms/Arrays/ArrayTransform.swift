@@ -49,15 +49,15 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     /// What follows the curves of `columns`; nil if nothing does.
     package internal(set) var whitening: Whitening?
     /// Where an example has each cell of the detector, if its axes are in another order.
-    package let cellPlaces: [Int]?
+    package internal(set) var cellPlaces: [Int]?
     /// Smaller values in the network's examples become 0. This is half of the smallest positive value in the data. Nil
     /// for `columns`, and if the data have negative values.
-    let threshold: Float?
+    var threshold: Float?
     /// Smaller cells of the data count as empty, because float32 cannot hold their ratio to a shower.
-    package let negligible: Float?
+    package internal(set) var negligible: Float?
     /// What ``Kind/sharesByEnergy`` does before the numbers get the same mean and deviation. Cells then enter as the roots of
     /// their shares. Nil for the other kinds.
-    let energyDependence: EnergyDependence?
+    var energyDependence: EnergyDependence?
     let values: Spread
     /// The first step of the conditions, to float32.
     package internal(set) var conditionColumns: [ConditionColumn]?
@@ -178,7 +178,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     package func completed(fields: Fields, conditionRanges: [ClosedRange<Double>]) -> Self {
         var transform = self
         transform.fields = self.fields ?? fields
-        transform.conditionColumns = conditionColumns ?? conditionRanges.map(ConditionColumn.init)
+        transform.conditionColumns = conditionColumns ?? conditionRanges.map { ConditionColumn(range: $0) }
         return transform
     }
 
@@ -291,17 +291,24 @@ extension ArrayTransform {
 
     /// The same before the ``whitening``.
     func unwhitened(_ example: [Double], conditions: [Double], number: Int, sigmaData: Float) -> [Float] {
-        let example = inDetectorOrder(example)
-        if case .unchanged = scaling { return example.map { Float($0) } }
-        if let table { return table.encoded((example, conditions), number: number, sigmaData: sigmaData) }
-        if case .columns(let curves) = scaling {
+        let (example, energy) = (inDetectorOrder(example), Float(conditions.first ?? 1))
+        func standard(_ scale: ([Float]) -> [Float]) -> [Float] {
+            let numbers = scale(Self.cells(example, negligible: negligible))
+            return values.standard(energyDependence?.standard(numbers, energy: energy) ?? numbers).map {
+                $0 * sigmaData
+            }
+        }
+        switch scaling {
+        case .unchanged: return example.map { Float($0) }
+        case .table(let table): return table.encoded((example, conditions), number: number, sigmaData: sigmaData)
+        case .columns(let curves):
             let numbers = curves.encoded(example, number: number, sigmaData: sigmaData)
             return mask?.cleared(numbers, conditions) ?? numbers
+        case .linear: return standard(\.self)
+        case .logarithm(let floor): return standard { $0.map { log(1 + $0 / floor) } }
+        case .quantiles(let quantiles): return standard { quantiles.encoded($0, energy: energy) }
+        case .shares(let parts): return standard { shares(parts).encoded($0, energy: energy) }
         }
-        let energy = Float(conditions.first ?? 1)
-        let numbers = Self.scaled(
-            Self.cells(example, negligible: negligible), scaling, energy: energy, hasRoots: energyDependence != nil)
-        return values.standard(energyDependence?.standard(numbers, energy: energy) ?? numbers).map { $0 * sigmaData }
     }
 
     /// The conditions of an example as a network reads them: each number has a mean of 0 and a deviation of 1.
@@ -316,7 +323,7 @@ extension ArrayTransform {
     }
 
     static func narrowed(_ conditions: [Double], _ columns: [ConditionColumn]?) -> [Float] {
-        columns.map { zip($0, conditions).flatMap { $0.narrowed($1) } } ?? conditions.map { Float($0) }
+        (columns.map { zip($0, conditions).flatMap { $0.narrowed($1) } } ?? conditions).map { Float($0) }
     }
 
     static func scaled(_ conditions: [Float], _ areLogarithms: [Bool]) -> [Float] {
@@ -327,17 +334,7 @@ extension ArrayTransform {
         example.map { Float($0) < negligible ?? -.infinity ? 0 : Float($0) }
     }
 
-    /// Numbers after the scaling, but before all get the same mean and deviation.
-    static func scaled(_ example: [Float], _ scaling: Scaling, energy: Float, hasRoots: Bool) -> [Float] {
-        switch scaling {
-        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear, .unchanged: return example
-        case .logarithm(let floor): return example.map { log(1 + $0 / floor) }
-        case .quantiles(let quantiles): return quantiles.encoded(example, energy: energy)
-        case .shares(let parts): return EnergyShares(parts: parts, hasRoots: hasRoots).encoded(example, energy: energy)
-        }
-    }
-
+    func shares(_ parts: [Int]) -> EnergyShares { EnergyShares(parts: parts, hasRoots: energyDependence != nil) }
 }
 
 // MARK: - From a network to the data
@@ -399,38 +396,28 @@ extension ArrayTransform {
     }
 
     func decoded(unwhitened row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
-        let example = unscaled(row, conditions: conditions, sigmaData: sigmaData)
+        let cells = unscaled(row, conditions: conditions, sigmaData: sigmaData)
+        var example = cells
+        for (cell, place) in zip(cells, cellPlaces ?? []) { example[place] = cell }
         return mask?.completed(example, conditions) ?? example
     }
 
+    /// In the order of the detector.
     private func unscaled(_ row: [Float], conditions: [Double], sigmaData: Float) -> [Double] {
-        if case .unchanged(let levels) = scaling { return levels.clipped(row).map(Double.init) }
-        if let table { return table.decoded(row, conditions: [conditions], sigmaData: sigmaData)[0] }
-        let cells =
-            if case .columns(let curves) = scaling {
-                curves.decoded(row, sigmaData: sigmaData)
-            } else {
-                decoded(values.original(row.map { $0 / sigmaData }), energy: Float(conditions.first ?? 1)).map(
-                    Double.init)
-            }
-        guard let cellPlaces else { return cells }
-        var example = cells
-        for (cell, place) in zip(cells, cellPlaces) { example[place] = cell }
-        return example
-    }
-
-    private func decoded(_ standard: [Float], energy: Float) -> [Float] {
-        let numbers = energyDependence?.original(standard, energy: energy) ?? standard
+        let energy = Float(conditions.first ?? 1)
+        func original(_ unscale: ([Float]) -> [Float]) -> [Double] {
+            let standard = values.original(row.map { $0 / sigmaData })
+            return unscale(energyDependence?.original(standard, energy: energy) ?? standard).map(Double.init)
+        }
         func cut(_ value: Float) -> Float { threshold.map { value < $0 ? 0 : value } ?? value }
-        switch scaling {
-        case .columns, .table: preconditionFailure("ArrayTransform: curves work in float64")
-        case .linear, .unchanged: return numbers.map(cut)
-        case .logarithm(let floor): return numbers.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) }
-        case .quantiles(let quantiles): return quantiles.decoded(numbers, energy: energy)
-        case .shares(let parts):
-            return EnergyShares(parts: parts, hasRoots: energyDependence != nil).decoded(
-                numbers, energy: energy, cut: cut)
+        return switch scaling {
+        case .unchanged(let levels): levels.clipped(row).map(Double.init)
+        case .table(let table): table.decoded(row, conditions: [conditions], sigmaData: sigmaData)[0]
+        case .columns(let curves): curves.decoded(row, sigmaData: sigmaData)
+        case .linear: original { $0.map(cut) }
+        case .logarithm(let floor): original { $0.map { cut(floor * (exp(min(Self.mostLogarithm, $0)) - 1)) } }
+        case .quantiles(let quantiles): original { quantiles.decoded($0, energy: energy) }
+        case .shares(let parts): original { shares(parts).decoded($0, energy: energy, cut: cut) }
         }
     }
-
 }

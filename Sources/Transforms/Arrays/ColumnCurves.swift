@@ -29,7 +29,7 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
             stepsPerUnit == 0 ? value : (value * stepsPerUnit + 0.5).rounded(.down) / stepsPerUnit
         }
 
-        func warped(_ value: Double) -> Double { floor == 0 ? value : signedLogarithm(value / floor) }
+        func warped(_ value: Double) -> Double { floor == 0 ? value : (value / floor).signedLogarithm }
         func unwarped(_ y: Double) -> Double { floor == 0 ? y : copysign(floor * (exp(abs(y)) - 1), y) }
     }
 
@@ -223,7 +223,7 @@ package struct ColumnCurves: Sendable, Equatable, Codable {
             let isWarped = each { $0.floor > 0 ? 1 : 0 }
             let exponent = (value * isWarped).absolute
             let size = each(\.floor) * (exponent.exponential - 1)
-            value = isWarped.choosing(value.step.choosing(size, else: size * -1), else: value)
+            value = isWarped.choosing(size.withSign(of: value), else: value)
         }
         if columns.contains(where: { $0.stepsPerUnit > 0 }) {
             let steps = each { max(1, $0.stepsPerUnit) }
@@ -260,9 +260,6 @@ extension ClosedRange<Int> {
         return low
     }
 }
-
-/// ±ln(1 + |x|): x near 0, and its logarithm far from it.
-func signedLogarithm(_ value: Double) -> Double { copysign(log1p(abs(value)), value) }
 
 /// Where a column's numbers lie, unmoved by outliers and by values that are repeated.
 package struct ColumnScale: Sendable, Equatable, BitwiseCopyable {

@@ -20,13 +20,9 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
     private(set) var needsFloat64 = false
     private(set) var classCount: Int?
 
-    /// A condition that float32 holds as it is.
-    package init(range: ClosedRange<Double>) { (least, most) = (range.lowerBound, range.upperBound) }
-
-    /// With a `classCount`, it is the number of a row in a table of the network.
-    init(range: ClosedRange<Double>, classCount: Int?) {
-        self.init(range: range)
-        self.classCount = classCount
+    /// A condition that float32 holds as it is. With a `classCount`, it is the number of a row in a table of the network.
+    package init(range: ClosedRange<Double>, classCount: Int? = nil) {
+        (least, most, self.classCount) = (range.lowerBound, range.upperBound, classCount)
     }
 
     /// `sample` has some of the values, and `range` is that of all. A place of a map also takes the other values of its `channel`.
@@ -62,12 +58,6 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
         Int(Double(places.numbers.count).squareRoot().rounded(.up))
     }
 
-    private static func digits<Number: Cell>(of value: Number, _ places: Packed<Double>) -> (Number, [Number]) {
-        let (place, base) = (value.entry(of: places), Double(base(places)))
-        let first = (place / base).roundedDown
-        return (place, [first, place - first * base])
-    }
-
     /// True if the largest number is more than a magnitude above the median.
     static func spansMagnitudes<Number: BinaryFloatingPoint>(_ sorted: [Number]) -> Bool {
         sorted[0] > 0 && sorted[sorted.count - 1] > 10 * sorted[(sorted.count - 1) / 2]
@@ -82,40 +72,20 @@ package struct ConditionColumn: Sendable, Equatable, Codable {
         }
     }
 
-    func narrowed(_ value: Double) -> [Float] {
-        func oneHot(_ place: Double, count: Int) -> [Float] { (0..<count).map { Double($0) == place ? 1 : 0 } }
+    /// Its numbers, which float32 holds.
+    func narrowed<Number: Cell>(_ value: Number) -> [Number] {
         switch form {
-        case .plain: return [Float(value)]
+        case .plain: return [value]
         case .shifted(let origin, let unit, let isCompressed):
-            return [Float(isCompressed ? signedLogarithm((value - origin) / unit) : (value - origin) / unit)]
-        case .logarithm: return [Float(log(value))]
-        case .classes(let count): return oneHot(value, count: count)
+            let shifted = (value + -origin) / unit
+            return [isCompressed ? shifted.signedLogarithm : shifted]
+        case .logarithm: return [value.logarithm]
+        case .classes(let count): return value.oneHot(count: count)
         case .digits(let places):
-            let (place, digits) = Self.digits(of: value, places)
-            return [Float(place)] + digits.flatMap { oneHot($0, count: Self.base(places)) }
+            let (place, base) = (value.entry(of: places), Self.base(places))
+            let first = (place / Double(base)).roundedDown
+            return [place] + [first, place - first * Double(base)].flatMap { $0.oneHot(count: base) }
         }
-    }
-
-    /// ``narrowed(_:)`` as operations that other programs do.
-    func narrowed(_ value: GraphValue) -> GraphValue {
-        func oneHot(_ place: GraphValue, count: Int) -> GraphValue {
-            ((place - (0..<count).map(Double.init)).absolute * -1).step
-        }
-        var number = value
-        switch form {
-        case .plain: break
-        case .shifted(let origin, let unit, let isCompressed):
-            number = (value - origin) / unit
-            guard isCompressed else { break }
-            let size = (number.absolute + 1).logarithm
-            number = number.step.choosing(size, else: size * -1)
-        case .logarithm: number = value.logarithm
-        case .classes(let count): number = oneHot(value, count: count)
-        case .digits(let places):
-            let (place, digits) = Self.digits(of: value, places)
-            number = ([place] + digits.map { oneHot($0, count: Self.base(places)) }).joined()
-        }
-        return number.converted(toFloat64: false)
     }
 }
 

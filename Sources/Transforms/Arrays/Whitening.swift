@@ -82,10 +82,9 @@ package struct Whitening: Sendable, Equatable, Codable {
             // Each round turns the last dimension, and then makes it the first.
             zip(sizes, bases).reversed().reduce(x) { x, axis in
                 let (size, basis) = (axis.0, axis.1.numbers)
-                let matrix =
-                    back ? Self.transposition(rows: size, columns: size).map { basis.isEmpty ? 0 : basis[$0] } : basis
+                let matrix = back && !basis.isEmpty ? [size, size].transposition([1, 0]).map { basis[$0] } : basis
                 let y = basis.isEmpty ? x : x.linear(weight: Tensor(matrix, Shape(size, size)))
-                return size == x.count ? y : y[Self.transposition(rows: x.count / size, columns: size)]
+                return size == x.count ? y : y[[x.count / size, size].transposition([1, 0])]
             }
         }
         let patterns = turned(whitened, back: false) / gains.numbers
@@ -143,11 +142,6 @@ package struct Whitening: Sendable, Equatable, Codable {
             }
         }
         return result
-    }
-
-    /// The places in a matrix of the elements of its transpose.
-    private static func transposition(rows: Int, columns: Int) -> [Int] {
-        (0..<columns).flatMap { column in (0..<rows).map { $0 * columns + column } }
     }
 
     /// A long dimension as blocks and places in a block, if it can be divided evenly.

@@ -113,10 +113,7 @@ extension ArrayTransform.Detector {
         guard let grid, long.count == 3, Set(axes).count == 3 else {
             throw ArrayFault(.detector(.otherAxes(sizes, grid: grid)))
         }
-        return zip(grid, axes).reduce([0]) { places, axis in
-            let stride = long[(axis.1 + 1)...].reduce(1, *)
-            return places.flatMap { place in (0..<axis.0).map { place + $0 * stride } }
-        }
+        return grid.places(steps: axes.map { long.steps[$0] })
     }
 }
 

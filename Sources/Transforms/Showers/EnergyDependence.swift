@@ -13,32 +13,14 @@ import Glibc
 struct EnergyDependence: Sendable, Equatable, Codable {
     /// The numbers from this one on are cells.
     private let firstCell: Int
-    private let knots: Knots
+    private let knots: LogarithmicKnots
     /// A list for each knot, with a number for each column.
     private let means: [[Float]], deviations: [[Float]]
-
-    private struct Knots: Equatable, Codable {
-        let count: Int
-        /// The logarithm of the first energy, and the distance between two.
-        let first: Float, step: Float
-
-        init(_ energies: [Float]) {
-            let (least, most) = (log(energies.min() ?? 1), log(energies.max() ?? 1))
-            count = most > least ? 9 : 1
-            (first, step) = (least, most > least ? (most - least) / Float(count - 1) : 1)
-        }
-
-        /// The knots beside an energy. The weight of each is 1 - its distance in steps.
-        func beside(_ energy: Float) -> [(knot: Int, weight: Float)] {
-            let place = min(Float(count - 1), max(0, (log(energy) - first) / step))
-            return (0..<count).map { ($0, 1 - abs(place - Float($0))) }.filter { $0.weight > 0 }
-        }
-    }
 
     /// Learns from rows of numbers, and the energy of each. A row counts for the knots beside it.
     init(_ rows: [[Float]], energies: [Float], firstCell: Int) {
         let columns = (rows.first ?? []).indices
-        let knots = Knots(energies)
+        let knots = LogarithmicKnots(nineAmong: energies)
         let places = energies.map(knots.beside)
         let none = [[Float]](repeating: columns.map { _ in 0 }, count: knots.count)
         let all = columns.map { column in rows.reduce(0) { $0 + $1[column] } / Float(rows.count) }
@@ -93,7 +75,7 @@ struct EnergyDependence: Sendable, Equatable, Codable {
         if mean <= 0 { return (Float(-bound), 1) }
         let (mean, variance) = (Double(mean), Double(variance))
         func moments(_ a: Double) -> (mean: Double, square: Double) {
-            let above = erfc(-a / 2.0.squareRoot()) / 2
+            let above = NormalDistribution.share(below: a)
             let mean = a * above + exp(-a * a / 2) / (2 * .pi).squareRoot()
             return (mean, above + a * mean)
         }
@@ -138,9 +120,7 @@ struct EnergyDependence: Sendable, Equatable, Codable {
 
     /// ``original(_:energy:)`` as operations that other programs do.
     func original(_ row: GraphValue, energy: GraphValue) -> GraphValue {
-        let place = ((energy.logarithm - knots.first) / knots.step).atLeast(0).atMost(knots.count - 1)
-        let numbers = row.graph.constant((0..<knots.count).map { Float($0) })
-        let away = (place - numbers).atLeast(numbers - place)
+        let away = (knots.position(energy) - (0..<knots.count).map(Float.init)).absolute
         let weights = (row.graph.constant(1) - away).atLeast(0)
         func interpolated(_ lists: [[Float]]) -> GraphValue {
             let columns = lists[0].indices.flatMap { column in lists.map { $0[column] } }

@@ -43,27 +43,21 @@ struct EnergyShares {
     }
 
     /// The same as operations that other programs do.
-    func decoded(_ numbers: GraphValue, energy: () -> GraphValue, cut: (GraphValue) -> GraphValue) -> GraphValue {
-        /// Divides energies in proportion to `parts`, which need not add up to them. Each part has the place of its
-        /// energy. If all parts of an energy are 0, so are the results.
-        func filled(_ energies: GraphValue, _ parts: GraphValue, _ places: [Int]) -> GraphValue {
-            let sums = parts.sums(places).atLeast(Float.leastNormalMagnitude)
-            return parts / sums[places] * energies[places]
+    func decoded(_ numbers: GraphValue, energy: GraphValue, cut: (GraphValue) -> GraphValue) -> GraphValue {
+        /// Divides energies in proportion to `shares`, which need not add up to them. Each energy has one of the `counts` of
+        /// them. If all its shares are 0, so are the results.
+        func filled(_ energies: GraphValue, _ shares: GraphValue, _ counts: [Int]) -> GraphValue {
+            let sums = shares.reduced(.sum, lengths: counts).atLeast(Float.leastNormalMagnitude)
+            return shares / sums[counts.owners] * energies[counts.owners]
         }
-        func shares(_ range: Range<Int>) -> GraphValue { numbers[range].exponentialMinus1.atLeast(0) }
-        func squares(_ range: Range<Int>) -> GraphValue {
-            let root = numbers[range]
-            let above = root.atLeast(0)
-            let ofEmpty = (root.atMost(0) * Self.emptySlope).exponential * Self.emptyShare
-            return above * above + ofEmpty
+        func shares(_ logarithms: GraphValue) -> GraphValue { logarithms.exponentialMinus1.atLeast(0) }
+        func squares(_ roots: GraphValue) -> GraphValue {
+            let above = roots.atLeast(0)
+            return above * above + (roots.atMost(0) * Self.emptySlope).exponential * Self.emptyShare
         }
-        let total = numbers[0].atLeast(0) * energy()
-        let energies = filled(total, shares(1..<1 + parts.count), parts.map { _ in 0 })
-        let layers = parts.enumerated().flatMap { [Int](repeating: $0, count: $1) }
-        let range = 1 + parts.count..<numbers.count
-        let shares = hasRoots ? squares(range) : shares(range)
-        let cells = filled(energies, shares, layers)
-        return filled(energies, cut(cells), layers)
+        let energies = filled(numbers[0].atLeast(0) * energy, shares(numbers[1..<1 + parts.count]), [parts.count])
+        let cells = numbers[1 + parts.count..<numbers.count]
+        return filled(energies, cut(filled(energies, hasRoots ? squares(cells) : shares(cells), parts)), parts)
     }
 
     private static func shares(_ parts: some Sequence<Float>, of sum: Float, _ floor: Float) -> [Float] {

@@ -231,7 +231,7 @@ struct PartQuantiles: Sendable, Equatable, Codable {
     }
 }
 
-/// Energies that are evenly spaced in their logarithm. There are at least two.
+/// Energies that are evenly spaced in their logarithm.
 struct LogarithmicKnots: Sendable, Equatable, Codable {
     let count: Int
     /// The logarithm of the first energy, and the distance between two.
@@ -240,6 +240,7 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
     private static let usualStep: Float = 0.6
     private static let counts = 2...48
 
+    /// At least two.
     init(_ range: ClosedRange<Float>) {
         first = log(range.lowerBound)
         let length = max(log(range.upperBound) - first, Self.usualStep)
@@ -247,30 +248,40 @@ struct LogarithmicKnots: Sendable, Equatable, Codable {
         step = length / Float(count - 1)
     }
 
+    /// A single one if all energies are equal.
+    init(nineAmong energies: [Float]) {
+        let (least, most) = (log(energies.min() ?? 1), log(energies.max() ?? 1))
+        (count, first, step) = most > least ? (9, least, (most - least) / 8) : (1, least, 1)
+    }
+
     var areValid: Bool { Self.counts.contains(count) && step > 0 }
 
-    /// The knot before an energy, and the weight of the next one. Outside the knots, the nearest has all weight.
+    /// In steps from the first knot. Outside the knots, it is that of the nearest.
+    func position(_ energy: Float) -> Float { min(Float(count - 1), max(0, (log(energy) - first) / step)) }
+    func position(_ energy: GraphValue) -> GraphValue {
+        ((energy.logarithm - first) / step).atLeast(0).atMost(count - 1)
+    }
+
+    /// The knots beside an energy. The weight of each is 1 - its distance in steps.
+    func beside(_ energy: Float) -> [(knot: Int, weight: Float)] {
+        let place = position(energy)
+        return (0..<count).map { ($0, 1 - abs(place - Float($0))) }.filter { $0.weight > 0 }
+    }
+
+    /// The knot before an energy, and the weight of the next one.
     func place(_ energy: Float) -> (knot: Int, next: Float) {
-        let place = min(Float(count - 1), max(0, (log(energy) - first) / step))
+        let place = position(energy)
         let knot = min(count - 2, Int(place))
         return (knot, place - Float(knot))
     }
 
     func place(_ energies: GraphValue) -> (knot: GraphValue, next: GraphValue) {
-        let steps = (energies.logarithm - first) / step
-        let place = steps.atLeast(0).atMost(count - 1)
+        let place = position(energies)
         let knot = place.floor.atMost(count - 2)
         return (knot, place - knot)
     }
 
     /// From -1.7 at the first knot to 1.7 at the last. Evenly spread energies then have the deviation 1.
-    func standard(_ energy: Float) -> Float {
-        let (knot, next) = place(energy)
-        return (Float(knot) + next) * (3.4 / Float(count - 1)) - 1.7
-    }
-
-    func standard(_ energy: GraphValue) -> GraphValue {
-        let (knot, next) = place(energy)
-        return (knot + next) * (3.4 / Float(count - 1)) - 1.7
-    }
+    func standard(_ energy: Float) -> Float { position(energy) * (3.4 / Float(count - 1)) - 1.7 }
+    func standard(_ energy: GraphValue) -> GraphValue { position(energy) * (3.4 / Float(count - 1)) - 1.7 }
 }

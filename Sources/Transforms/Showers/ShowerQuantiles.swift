@@ -336,15 +336,14 @@ extension ShowerQuantiles {
         let groups = zip(ringCounts.consecutiveRanges, cellCounts).flatMap { rings, count in
             (0..<count).map { rings.lowerBound + $0 % rings.count }
         }
-        let owners = Self.owners(cellCounts)
-        let found = cells.energies(numbers[order..<width], groups: groups, wholes: sums, owners: owners)
+        let found = cells.energies(numbers[order..<width], groups: groups, wholes: sums, owners: cellCounts.owners)
         return divided(sums, found, counts: cellCounts)
     }
 
     func layerNumbers(_ numbers: GraphValue, energy: GraphValue) -> GraphValue {
         let sums = layerEnergies(numbers, energy: energy)
-        let owners = Self.owners(ringCounts)
-        return LayerNumbers.numbers(energies: sums, limits: cells.limits(wholes: sums, owners: owners), least: least)
+        let limits = cells.limits(wholes: sums, owners: ringCounts.owners)
+        return LayerNumbers.numbers(energies: sums, limits: limits, least: least)
     }
 
     func drawn(_ noise: GraphValue, energy: GraphValue, others: GraphValue?) -> GraphValue {
@@ -378,21 +377,16 @@ extension ShowerQuantiles {
         let (z, counts) = (first[1..<order], [cellCounts.count])
         let found =
             chains?.roots.energies(z, visible: visible)
-            ?? layers?.energies(z, groups: Array(cellCounts.indices), wholes: visible, owners: Self.owners(counts))
+            ?? layers?.energies(z, groups: Array(cellCounts.indices), wholes: visible, owners: counts.owners)
         guard let found else { preconditionFailure("ShowerQuantiles: neither roots nor quantiles of the layers") }
         return divided(visible, found, counts: counts)
-    }
-
-    /// The whole of each part, if the wholes have so many parts.
-    private static func owners(_ counts: [Int]) -> [Int] {
-        counts.enumerated().flatMap { repeatElement($0, count: $1) }
     }
 
     /// `counts` has the number of parts in each whole.
     private func divided(
         _ wholes: GraphValue, _ found: (margins: GraphValue, energies: GraphValue), counts: [Int]
     ) -> GraphValue {
-        let owners = Self.owners(counts)
+        let owners = counts.owners
         /// Keeps the parts whose key reaches the limit, or else the largest of their whole, and scales them.
         func filled(_ parts: GraphValue, keys: GraphValue, limit: Float) -> GraphValue {
             let limits = keys.reduced(.maximum, lengths: counts).atMost(limit)

@@ -47,9 +47,9 @@ private struct CFile {
             let (index, count) = (value.index, value.count)
             switch operation {
             case .input(let name): addInput(index, name, count)
+            case .constant(let numbers) where count > 1 && !value.isFloat64:
+                places[index] = ("\(prefix)_constants", add(constants: numbers.map(Float.init)))
             case .constant(let numbers) where count > 1:
-                places[index] = ("\(prefix)_constants", add(constants: numbers))
-            case .constant64(let numbers) where count > 1:
                 places[index] = ("\(prefix)_doubles", constants64.count)
                 constants64 += numbers
             case .picked(let source, let all):
@@ -74,7 +74,7 @@ private struct CFile {
         var isStored = [Bool](repeating: false, count: graph.operations.count)
         func store(_ value: GraphValue) {
             switch graph.operations[value.index].operation {
-            case .input, .constant, .constant64: break
+            case .input, .constant: break
             case .part(let whole, _): store(whole)
             default: isStored[value.index] = true
             }
@@ -89,13 +89,9 @@ private struct CFile {
                 if uses[value.index] > 1 || value.count == 1 && count > 1 { store(value) }
             }
             switch operation {
-            case .linear(let input, _, _):
-                store(input)
-                isStored[index] = true
-            case .product, .reduced, .repeated, .convolution:
+            case .linear, .product, .reduced, .repeated, .convolution:
                 operation.operands.forEach(store)
                 isStored[index] = true
-            case .zeroBelow(_, let value): store(value)
             case .picked(let value, let places):
                 store(value)
                 if StudentGraph.Runs(places, of: value.count).length > 1 { isStored[index] = true }
@@ -140,7 +136,10 @@ private struct CFile {
         let name = array(for: value)
         defer { places[value.index] = (name, 0) }
         switch operation(value) {
-        case .joined(let parts): join(parts, name)
+        case .joined(let parts):
+            for (part, own) in zip(parts, parts.map(\.count).consecutiveRanges) {
+                set(name, first: own.lowerBound, to: part)
+            }
         case .linear(let input, let weight, let bias):
             let (outputs, inputs) = (weight.shape[0], weight.shape[1])
             let bias = add(constants: bias?.elements ?? [Float](repeating: 0, count: outputs))
@@ -251,14 +250,6 @@ private struct CFile {
         return first == 0 ? array : "\(array) + \(first)"
     }
 
-    private mutating func join(_ parts: [GraphValue], _ array: String) {
-        var first = 0
-        for part in parts {
-            set(array, first: first, to: part)
-            first += part.count
-        }
-    }
-
     private mutating func set(_ array: String, first: Int, to value: GraphValue) {
         let index = value.count == 1 ? "0" : "i"
         var number = text(value, index)
@@ -281,8 +272,7 @@ private struct CFile {
         }
         let (type, f) = value.isFloat64 ? ("double", "") : ("float", "f")
         switch operation(value) {
-        case .constant(let numbers): return Self.literal(numbers[0])
-        case .constant64(let numbers): return "\(numbers[0])"
+        case .constant(let numbers): return value.isFloat64 ? "\(numbers[0])" : Self.literal(Float(numbers[0]))
         case .converted(let a): return "(\(type))\(operand(a))"
         case .chosen(let mask, let a, let b): return "(\(operand(mask)) != 0 ? \(operand(a)) : \(operand(b)))"
         case .function(let function, let a):
@@ -308,7 +298,6 @@ private struct CFile {
             case .minimum: return "fmin\(f)(\(operand(a)), \(operand(b)))"
             case .maximum: return "fmax\(f)(\(operand(a)), \(operand(b)))"
             }
-        case .zeroBelow(let limit, let a): return "(\(operand(a)) < \(limit)f ? 0 : \(operand(a)))"
         case .part(let whole, let first): return text(whole, index, first + offset)
         case .picked(let a, let places):
             return text(a, "\(prefix)_places[\(Self.sum(index, offset + (pickedPlaces[places] ?? 0)))]")

@@ -34,6 +34,7 @@ extension GraphValue {
     var floor: Self { applying(.floor) }
     var step: Self { applying(.step) }
     var isFinite: Self { applying(.isFinite) }
+    var isZero: Self { (absolute * -1).step }
     /// x / (1 + e^-x).
     var silu: Self { self * applying(.logistic) }
 
@@ -47,8 +48,8 @@ extension GraphValue {
         return graph.add(.chosen(self, a, b), count: max(count, a.count, b.count))
     }
 
+    func withSign(of other: Self) -> Self { other.step.choosing(self, else: self * -1) }
     func moved(towards end: Self, by share: Self) -> Self { self + (end - self) * share }
-    func zero(below limit: Float) -> Self { graph.add(.zeroBelow(limit, self), count: count) }
 }
 
 // MARK: - Sums and places
@@ -87,13 +88,6 @@ extension GraphValue {
             isOwn += (0..<length).map { $0 < count ? 1 : 0 }
         }
         return (reduction == .sum ? self[places] * isOwn : self[places]).reduced(reduction, length: length)
-    }
-
-    /// Adds up the numbers that have the same place. The last number has the highest place.
-    func sums(_ places: [Int]) -> Self {
-        var matrix = [Float](repeating: 0, count: ((places.last ?? 0) + 1) * places.count)
-        for (number, place) in places.enumerated() { matrix[place * places.count + number] = 1 }
-        return linear(weight: Tensor(matrix, Shape(matrix.count / places.count, places.count)))
     }
 
     func repeated(each: Int, times: Int) -> Self {

@@ -45,30 +45,24 @@ private struct ONNXFile {
                 }
                 join(fields.conditions, as: result, Self.type(of: own))
             case .constant(let numbers):
-                names.append(constant(numbers, numbers.count == 1 ? [] : [1, numbers.count]))
-                continue
-            case .constant64(let numbers):
-                names.append(constant(numbers, .float64, count == 1 ? [] : [1, count]))
+                names.append(constant(numbers, count == 1 ? [] : [1, count], like: own))
                 continue
             case .function(.step, let value):
-                add("Less", [name(value), constant(0, like: own)], result + "less")
-                add("Where", [result + "less", constant(0, like: own), constant(1, like: own)], result)
+                add("Less", [name(value), constant([0], like: own)], result + "less")
+                add("Where", [result + "less", constant([0], like: own), constant([1], like: own)], result)
             case .function(.isFinite, let value):
                 add("Abs", [name(value)], result + "size")
-                add("Less", [result + "size", constant(.infinity, like: own)], result + "less")
+                add("Less", [result + "size", constant([.infinity], like: own)], result + "less")
                 add("Cast", [result + "less"], result, ["to": Self.type(of: own).rawValue])
             case .converted(let value): add("Cast", [name(value)], result, ["to": Self.type(of: own).rawValue])
             case .chosen(let mask, let a, let b):
-                add("Less", [name(mask), constant(0.5, like: own)], result + "less")
+                add("Less", [name(mask), constant([0.5], like: own)], result + "less")
                 add("Where", [result + "less", name(b), name(a)], result)
-            case .function(let function, let value): add(Self.name(function), [name(value)], result)
-            case .arithmetic(let arithmetic, let a, let b): add(Self.name(arithmetic), [name(a), name(b)], result)
-            case .zeroBelow(let limit, let value):
-                add("Less", [name(value), constant([limit], [])], result + "less")
-                add("Where", [result + "less", constant([0], []), name(value)], result)
+            case .function(let function, let value): add(function.rawValue, [name(value)], result)
+            case .arithmetic(let arithmetic, let a, let b): add(arithmetic.rawValue, [name(a), name(b)], result)
             case .linear(let input, let weight, let bias):
-                let bias = bias.map { [constant($0.elements, $0.shape.list)] } ?? []
-                let (weights, inputs) = (constant(weight.elements, weight.shape.list), weight.shape[1])
+                let bias = bias.map { [constant($0)] } ?? []
+                let (weights, inputs) = (constant(weight), weight.shape[1])
                 if input.count == inputs {
                     add("Gemm", [name(input), weights] + bias, result, ["transB": 1])
                 } else {
@@ -80,7 +74,7 @@ private struct ONNXFile {
                     "Transpose", [shaped(name(image), window.image + [weight.shape[1]])], result + "planes",
                     lists: ["perm": [0, 3, 1, 2]])
                 add(
-                    "Conv", [result + "planes", constant(weight.elements, weight.shape.list)], result + "mixed",
+                    "Conv", [result + "planes", constant(weight)], result + "mixed",
                     lists: ["pads": window.padding + window.padding])
                 add("Transpose", [result + "mixed"], result + "pixels", lists: ["perm": [0, 2, 3, 1]])
                 shaped(result + "pixels", [count], as: result)
@@ -127,7 +121,7 @@ private struct ONNXFile {
         let refused = constant([StudentGraph.Status.refused.rawValue], .int32, [])
         let (examples, type) = (prefix + "examples", Self.type(of: graph.output))
         add("Equal", ["status", refused], prefix + "refused")
-        add("Where", [prefix + "refused", constant(.nan, like: graph.output), name(graph.output)], examples)
+        add("Where", [prefix + "refused", constant([.nan], like: graph.output), name(graph.output)], examples)
         if let fields {
             split(examples, into: fields.values, type)
         } else {
@@ -171,31 +165,6 @@ private struct ONNXFile {
 
     static func type(of value: GraphValue) -> NumberType { value.isFloat64 ? .float64 : .float32 }
 
-    private static func name(_ function: StudentGraph.Function) -> String {
-        switch function {
-        case .exponential: "Exp"
-        case .logarithm: "Log"
-        case .sine: "Sin"
-        case .cosine: "Cos"
-        case .logistic: "Sigmoid"
-        case .squareRoot: "Sqrt"
-        case .floor: "Floor"
-        case .absolute: "Abs"
-        case .step, .isFinite: preconditionFailure("ONNXFile: \(function) is several operations")
-        }
-    }
-
-    private static func name(_ arithmetic: StudentGraph.Arithmetic) -> String {
-        switch arithmetic {
-        case .add: "Add"
-        case .subtract: "Sub"
-        case .multiply: "Mul"
-        case .divide: "Div"
-        case .minimum: "Min"
-        case .maximum: "Max"
-        }
-    }
-
     /// A value with these sizes after its first axis, which takes what is left. Returns its name.
     @discardableResult
     private mutating func shaped(_ value: String, _ sizes: [Int], as name: String? = nil) -> String {
@@ -223,20 +192,17 @@ private struct ONNXFile {
         nodes.append(node)
     }
 
+    private mutating func constant(_ tensor: Tensor) -> String {
+        constant(tensor.elements, .float32, tensor.shape.list)
+    }
+    private mutating func constant(integers: [Int]) -> String { constant(integers, .int64, [integers.count]) }
+
+    /// In the precision of a value.
+    private mutating func constant(_ numbers: [Double], _ sizes: [Int] = [], like value: GraphValue) -> String {
+        value.isFloat64 ? constant(numbers, .float64, sizes) : constant(numbers.map(Float.init), .float32, sizes)
+    }
+
     /// Numbers that are part of the model; without sizes a single one. Returns their name.
-    private mutating func constant(_ numbers: [Float], _ sizes: [Int]) -> String {
-        constant(numbers, .float32, sizes)
-    }
-
-    /// A single number in the precision of a value.
-    private mutating func constant(_ number: Double, like value: GraphValue) -> String {
-        value.isFloat64 ? constant([number], .float64, []) : constant([Float(number)], [])
-    }
-
-    private mutating func constant(integers: [Int]) -> String {
-        constant(integers, .int64, [integers.count])
-    }
-
     private mutating func constant(_ numbers: [some BitwiseCopyable], _ type: NumberType, _ sizes: [Int]) -> String {
         var array = StoredArray(numbers, type, sizes: sizes)
         array.name = "\(prefix)c\(constants.count)"

@@ -56,7 +56,7 @@ extension StudentGraph {
         if let mask = transform.mask {
             let flags = wide[mask.flags.places]
             let product = flags * (flags - 1)
-            isRefused = isRefused.atLeast(((product.absolute * -1).step * product.isFinite).anyIsZero)
+            isRefused = isRefused.atLeast((product.isZero * product.isFinite).anyIsZero)
         }
         if case let missing = Set(transform.missingPlaces), !missing.isEmpty, host == nil {
             let gaps = constant((0..<values.count).map { missing.contains($0) ? Float.nan : 0 })
@@ -111,12 +111,11 @@ extension ClassEntries {
     /// p - share for the noisy entries `x`.
     private func excess(_ x: GraphValue, sigma: Float, output: GraphValue? = nil) -> GraphValue {
         let (lengths, gain) = (choices.places.map(\.count), height / (sigma * sigma))
-        let owners = choices.places.enumerated().flatMap { choice, places in places.map { _ in choice } }
         let offsets: [Float] = zip(logShares.elements, shares.elements).map { $0 + gain * height * $1 }
         let known = x * gain + offsets
         let logits = output.map { known + $0 } ?? known
-        let weights = (logits - logits.reduced(.maximum, lengths: lengths)[owners]).exponential
-        return weights / weights.reduced(.sum, lengths: lengths)[owners] - shares.elements
+        let weights = (logits - logits.reduced(.maximum, lengths: lengths)[lengths.owners]).exponential
+        return weights / weights.reduced(.sum, lengths: lengths)[lengths.owners] - shares.elements
     }
 
     /// The output with which the formula of a `call` gives the denoised entries.
@@ -149,8 +148,7 @@ extension EntryMask {
         func entries(_ source: Source) -> GraphValue {
             conditions[(0..<example.count).map(source.place)].converted(toFloat64: example.isFloat64)
         }
-        let isGiven = (entries(flags).absolute * -1).step
-        return isGiven.choosing(entries(known ?? flags), else: example)
+        return entries(flags).isZero.choosing(entries(known ?? flags), else: example)
     }
 }
 

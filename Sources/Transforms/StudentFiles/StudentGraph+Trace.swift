@@ -110,19 +110,19 @@ private struct Translation {
             let own = zip(axes, first.shape).filter { $1 > 1 }.map(\.0)
             let (low, high) = (own.first ?? 0, own.last.map { $0 + 1 } ?? 0)
             guard shape[low..<high].reduce(1, *) == first.type.count else {
-                let steps = Self.steps(first.shape)
+                let steps = first.shape.steps
                 let own = shape.indices.map { axis in
                     axes.firstIndex(of: axis).map { first.shape[$0] > 1 ? steps[$0] : 0 } ?? 0
                 }
-                return picked(value(first), Self.places(shape, steps: own))
+                return picked(value(first), shape.places(steps: own))
             }
             return value(first).repeated(each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
         case .transpose(let order): return transposed(first, order)
         case .slice(let start, let strides):
-            let steps = Self.steps(first.shape)
+            let steps = first.shape.steps
             return picked(
                 value(first),
-                Self.places(shape, steps: zip(steps, strides).map(*), from: zip(steps, start).map(*).reduce(0, +)))
+                shape.places(steps: zip(steps, strides).map(*), from: zip(steps, start).map(*).reduce(0, +)))
         case .concatenate(let axis):
             let rows = shape[..<axis].reduce(1, *)
             var (parts, places) = ([GraphValue](), [[Int]](repeating: [], count: rows))
@@ -154,7 +154,7 @@ private struct Translation {
         let (inner, columns) = (size(a, contracting[0]), size(b, free[1]))
         let left = transposed(a, batching[0] + free[0] + contracting[0])
         if batching[0].isEmpty, let weights = numbers(b) {
-            let places = Self.transposition(b.shape, free[1] + contracting[1])
+            let places = b.shape.transposition(free[1] + contracting[1])
             return left.linear(weight: Tensor(places.map { weights[$0] }, Shape(columns, inner)))
         }
         return left.product(
@@ -181,20 +181,6 @@ private struct Translation {
     }
 
     private func transposed(_ traced: Traced, _ order: [Int]) -> GraphValue {
-        picked(value(traced), Self.transposition(traced.shape, order))
-    }
-
-    private static func transposition(_ shape: [Int], _ order: [Int]) -> [Int] {
-        places(order.map { shape[$0] }, steps: order.map { steps(shape)[$0] })
-    }
-
-    /// The distance between neighbours along each axis.
-    private static func steps(_ shape: [Int]) -> [Int] { shape.indices.map { shape[($0 + 1)...].reduce(1, *) } }
-
-    /// The places of an array's elements in another one, where they are `steps` apart.
-    private static func places(_ shape: [Int], steps: [Int], from first: Int = 0) -> [Int] {
-        zip(shape, steps).reduce([first]) { places, axis in
-            places.flatMap { place in (0..<axis.0).map { place + $0 * axis.1 } }
-        }
+        picked(value(traced), traced.shape.transposition(order))
     }
 }

@@ -9,17 +9,14 @@ package final class StudentGraph {
     /// An operation with one result. Operands with a single number are repeated.
     enum Operation {
         case input(name: String)
-        /// The same numbers for all examples.
-        case constant([Float])
-        case constant64([Double])
+        /// The same numbers for all examples, in the precision of the result.
+        case constant([Double])
         /// The same numbers in the other precision.
         case converted(GraphValue)
         /// The second operand where the first is 1, and the third where it is 0.
         case chosen(GraphValue, GraphValue, GraphValue)
         case function(Function, GraphValue)
         case arithmetic(Arithmetic, GraphValue, GraphValue)
-        /// Replaces numbers below a limit by 0.
-        case zeroBelow(Float, GraphValue)
         /// A linear layer, for each run of `inputs` numbers. Shapes: weight `[outputs, inputs]`, bias `[outputs]`.
         case linear(GraphValue, weight: Tensor, bias: Tensor?)
         /// A convolution of an image `[height, width, inputs]`. Shape: weight `[outputs, inputs, side, side]`.
@@ -40,8 +37,8 @@ package final class StudentGraph {
 
         var operands: [GraphValue] {
             switch self {
-            case .input, .constant, .constant64: []
-            case .function(_, let a), .zeroBelow(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _),
+            case .input, .constant: []
+            case .function(_, let a), .linear(let a, _, _), .part(let a, _), .picked(let a, _),
                 .reduced(_, let a, _), .repeated(let a, _, _), .converted(let a), .convolution(let a, _, _):
                 [a]
             case .arithmetic(_, let a, let b), .product(let a, let b, _, _, _), .entries(let a, let b): [a, b]
@@ -79,10 +76,17 @@ package final class StudentGraph {
         }
     }
 
-    /// `step` is 1 from 0 on, and 0 below. `isFinite` is 1 or 0.
-    enum Function { case exponential, logarithm, sine, cosine, logistic, squareRoot, floor, step, absolute, isFinite }
+    /// `step` is 1 from 0 on, and 0 below. `isFinite` is 1 or 0. The others have the names of their operators in ONNX.
+    enum Function: String {
+        case exponential = "Exp", logarithm = "Log", sine = "Sin", cosine = "Cos", logistic = "Sigmoid"
+        case squareRoot = "Sqrt", floor = "Floor", absolute = "Abs", step, isFinite
+    }
+
+    enum Arithmetic: String {
+        case add = "Add", subtract = "Sub", multiply = "Mul", divide = "Div", minimum = "Min", maximum = "Max"
+    }
+
     enum Reduction { case sum, maximum }
-    enum Arithmetic { case add, subtract, multiply, divide, minimum, maximum }
 
     /// What a student tells its caller about an example. The C file returns these numbers, and ONNX has them as `status`.
     package enum Status: Int32 {
@@ -100,8 +104,8 @@ package final class StudentGraph {
     lazy var output = GraphValue(graph: self, index: 0, count: 0)
     lazy var status = output
 
-    /// The long constants by their bits. A transform reads its tables in several places.
-    private var tables: [[UInt32]: GraphValue] = [:], wideTables: [[UInt64]: GraphValue] = [:]
+    /// The long constants by their precision and their bits. A transform reads its tables in several places.
+    private var tables: [Bool: [[UInt64]: GraphValue]] = [:]
 
     /// A result has the precision of its operands, which must agree, unless `isFloat64` is given.
     func add(_ operation: Operation, count: Int, isFloat64: Bool? = nil) -> GraphValue {
@@ -117,20 +121,14 @@ package final class StudentGraph {
         add(.input(name: name), count: count, isFloat64: isFloat64)
     }
 
-    func constant(float64 numbers: [Double]) -> GraphValue {
+    private func constant(_ numbers: [Double], isFloat64: Bool) -> GraphValue {
         let bits = numbers.map(\.bitPattern)
-        let value = wideTables[bits] ?? add(.constant64(numbers), count: numbers.count, isFloat64: true)
-        if numbers.count > 1 { wideTables[bits] = value }
+        let value = tables[isFloat64]?[bits] ?? add(.constant(numbers), count: numbers.count, isFloat64: isFloat64)
+        if numbers.count > 1 { tables[isFloat64, default: [:]][bits] = value }
         return value
     }
 
-    func constant(_ numbers: [Float]) -> GraphValue {
-        let bits = numbers.map(\.bitPattern)
-        let value = tables[bits] ?? add(.constant(numbers), count: numbers.count)
-        if numbers.count > 1 { tables[bits] = value }
-        return value
-    }
-
+    func constant(float64 numbers: [Double]) -> GraphValue { constant(numbers, isFloat64: true) }
+    func constant(_ numbers: [Float]) -> GraphValue { constant(numbers.map(Double.init), isFloat64: false) }
     func constant(_ number: Float) -> GraphValue { constant([number]) }
-
 }

@@ -1,3 +1,5 @@
+import Glibc
+
 /// A number of a row: a `Double` for the programs, and a ``GraphValue`` for an export. So each rule is written once for both.
 protocol Cell {
     static func + (a: Self, b: Self) -> Self
@@ -7,6 +9,11 @@ protocol Cell {
     static func / (a: Self, b: Double) -> Self
 
     var roundedDown: Self { get }
+    var logarithm: Self { get }
+    /// ±ln(1 + |x|): x near 0, and its logarithm far from it.
+    var signedLogarithm: Self { get }
+    /// For each of `count` classes, 1 if this is its number, and otherwise 0.
+    func oneHot(count: Int) -> [Self]
     func atMost(_ limit: Self) -> Self
     func atLeast(_ limit: Self) -> Self
     func constant(_ number: Double) -> Self
@@ -30,6 +37,9 @@ extension Cell {
 
 extension Double: Cell {
     var roundedDown: Self { rounded(.down) }
+    var logarithm: Self { log(self) }
+    var signedLogarithm: Self { copysign(log1p(abs(self)), self) }
+    func oneHot(count: Int) -> [Self] { (0..<count).map { Self($0) == self ? 1 : 0 } }
     func atMost(_ limit: Self) -> Self { Swift.min(self, limit) }
     func atLeast(_ limit: Self) -> Self { Swift.max(self, limit) }
     func constant(_ number: Double) -> Self { number }
@@ -44,6 +54,8 @@ extension Double: Cell {
 
 extension GraphValue: Cell {
     var roundedDown: Self { floor }
+    var signedLogarithm: Self { (absolute + 1).logarithm.withSign(of: self) }
+    func oneHot(count: Int) -> [Self] { [(self - (0..<count).map(Double.init)).isZero] }
     func constant(_ number: Double) -> Self { number.value(like: self) }
     func ifAtLeast(_ other: Self, _ yes: @autoclosure () -> Self, else no: @autoclosure () -> Self) -> Self {
         (self - other).step.choosing(yes(), else: no())

@@ -169,9 +169,8 @@ extension ColumnRules {
                 let sunday = sundays.seconds(at: sundays.rung(upTo: after.0))
                 return sunday > before.0 ? sunday : (after.0 / 3600).rounded(.down) * 3600
             }
-        all.append(
-            .seasonal(column: zone, key: time, starts: Packed(starts), values: Packed([rows[0].1] + changes.map(\.1.1)))
-        )
+        let values = Packed([rows[0].1] + changes.map(\.1.1))
+        all.append(.determined(column: zone, key: time, values: values, starts: Packed(starts)))
     }
 }
 

@@ -5,10 +5,9 @@ struct ColumnRules: Sendable, Equatable, Codable {
     enum Rule: Sendable, Equatable, Codable {
         /// The quantity is a place in `classes`, where similar ones are neighbours. `places` is the way back.
         case ordered(column: Int, classes: Packed<Double>, places: Packed<Double>)
-        /// The column has one value for each class of `key`, except where that value is ``free``.
-        case determined(column: Int, key: Int, values: Packed<Double>)
-        /// The column is an offset from UTC, which has each of the `values` from one of the `starts` of the time `key` on.
-        case seasonal(column: Int, key: Int, starts: Packed<Double>, values: Packed<Double>)
+        /// The column has one value for each class of `key`, except where that value is ``free``. With `starts`, it is an offset from
+        /// UTC, which has each of the `values` from one of these times of `key` on.
+        case determined(column: Int, key: Int, values: Packed<Double>, starts: Packed<Double>? = nil)
         case moment(TimeRule)
         case limit(LimitRule)
         /// Only the runs and students of f0eca60 have these two.
@@ -18,9 +17,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
         var places: [Int] {
             switch self {
             case .ordered(let column, _, _): [column]
-            case .determined(let column, let key, _), .seasonal(let column, let key, _, _),
-                .atMost(let column, let key, _):
-                [column, key]
+            case .determined(let column, let key, _, _), .atMost(let column, let key, _): [column, key]
             case .moment(let time): [time.column, time.start?.column, time.day, time.clock].compactMap(\.self)
             case .limit(let rule): [rule.column, rule.limit] + rule.zones.map(\.column)
             case .time(let time): [time.column, time.start, time.clock].compactMap(\.self)
@@ -48,7 +45,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
             switch rule {
             case .moment(let time): count + (time.day == nil ? 0 : 1) + (time.clock == nil ? 0 : 1)
             case .time(let time): count + (time.clock == nil ? 0 : 1)
-            case .ordered, .determined, .seasonal, .limit, .atMost: count
+            case .ordered, .determined, .limit, .atMost: count
             }
         }
     }
@@ -56,10 +53,9 @@ struct ColumnRules: Sendable, Equatable, Codable {
     /// The places that no network draws.
     var givenPlaces: Set<Int> {
         all.reduce(into: Set(conditionPlaces)) { places, rule in
-            if case .determined(let column, _, let values) = rule, !values.numbers.contains(Self.free) {
+            if case .determined(let column, _, let values, _) = rule, !values.numbers.contains(Self.free) {
                 places.insert(column)
             }
-            if case .seasonal(let column, _, _, _) = rule { places.insert(column) }
         }
     }
 
@@ -69,8 +65,8 @@ struct ColumnRules: Sendable, Equatable, Codable {
         return all.flatMap(\.places).allSatisfy((0..<quantityCount).contains)
             && all.allSatisfy {
                 switch $0 {
-                case .ordered(_, let a, let b), .seasonal(_, _, let a, let b): !a.numbers.isEmpty && !b.numbers.isEmpty
-                case .determined(_, _, let values): !values.numbers.isEmpty
+                case .ordered(_, let a, let b): !a.numbers.isEmpty && !b.numbers.isEmpty
+                case .determined(_, _, let values, let starts): !values.numbers.isEmpty && starts?.numbers != []
                 case .moment(let time): time.timetable.isIntact
                 case .limit(let rule):
                     rule.ladder.timetable?.isIntact != false && !rule.zones.contains { $0.seconds.numbers.isEmpty }
@@ -88,7 +84,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
             case .ordered(let column, _, let places): numbers[column] = row[column].entry(of: places)
             case .moment(let time): time.encode(row, into: &numbers)
             case .time(let time): time.encode(row, into: &numbers)
-            case .determined, .seasonal, .limit, .atMost: break
+            case .determined, .limit, .atMost: break
             }
         }
         return numbers.map { $0.isNaN ? Self.gap : $0 }
@@ -119,11 +115,9 @@ struct ColumnRules: Sendable, Equatable, Codable {
         for rule in all {
             switch rule {
             case .ordered(let column, let classes, _): row[column] = row[column].entry(of: classes)
-            case .determined(let column, let key, let values):
-                let (known, drawn) = (row[key].entry(of: values), row[column])
+            case .determined(let column, let key, let values, let starts):
+                let (known, drawn) = ((starts.map(row[key].place) ?? row[key]).entry(of: values), row[column])
                 row[column] = known.ifAtLeast(known.constant(-Self.mostValue), known, else: drawn)
-            case .seasonal(let column, let key, let starts, let values):
-                row[column] = row[key].place(in: starts).entry(of: values)
             case .moment(let time): row[time.column] = time.decoded(row)
             case .limit(let limit): row[limit.column] = limit.decoded(row)
             case .time(let time): row[time.column] = time.decoded(row)
@@ -139,10 +133,9 @@ struct ColumnRules: Sendable, Equatable, Codable {
         let row = (example.values + example.conditions).map { $0.isNaN ? Self.gap : $0 }
         return all.indices.filter { index in
             switch all[index] {
-            case .determined(let column, let key, let values):
-                return ![Self.free, row[column]].contains(row[key].entry(of: values))
-            case .seasonal(let column, let key, let starts, let values):
-                return row[key] < Self.gap && row[key].place(in: starts).entry(of: values) != row[column]
+            case .determined(let column, let key, let values, let starts):
+                let known = (starts.map(row[key].place) ?? row[key]).entry(of: values)
+                return row[key] < Self.gap && ![Self.free, row[column]].contains(known)
             case .moment(let time):
                 let (own, timetable) = (row[time.column], time.timetable)
                 return own < Self.gap && !time.fixed.contains(own)
@@ -160,7 +153,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
         var said: Set<String> = []
         return all.compactMap { rule -> String? in
             switch rule {
-            case .determined(let column, let key, _), .seasonal(let column, let key, _, _):
+            case .determined(let column, let key, _, _):
                 return "\(columns[key].name) determines \(columns[column].name)"
             case .limit(let rule):
                 let (own, other) = (columns[rule.column], columns[rule.limit])

@@ -237,9 +237,6 @@ package struct TableCoding: Sendable, Equatable, Codable {
 
     /// ``decoded(_:conditions:sigmaData:)`` as operations that other programs do, in float64.
     func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
-        func oneHot(_ place: GraphValue, count: Int) -> GraphValue {
-            ((place.converted(toFloat64: false) - (0..<count).map(Float.init)).absolute * -1).step
-        }
         var pieces: [GraphValue] = []
         let none = row[0] * 0
         for (index, places) in layout.entryPlaces.enumerated() {
@@ -261,7 +258,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
                 let losses = (0..<count).flatMap { own in
                     (0..<causes).map { Self.penalty * Float(pairs[$0 * count + own]) }
                 }
-                scores = scores - oneHot(cause, count: causes).linear(weight: Tensor(losses, Shape(count, causes)))
+                let oneHot = cause.converted(toFloat64: false).oneHot(count: causes).joined()
+                scores = scores - oneHot.linear(weight: Tensor(losses, Shape(count, causes)))
             }
             let areHighest = (scores - scores.reduced(.maximum, length: count)).step
             pieces.append((areHighest * (0..<count).map(Float.init)).reduced(.maximum, length: count))
