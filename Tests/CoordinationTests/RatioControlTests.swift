@@ -1,5 +1,6 @@
-import DMDCoordination
 import Testing
+
+@testable import DMDCoordination
 
 @Suite struct RatioControlTests {
     private func automatic(updates: Int = 100, warmup: Int = 0, start: Int = 0) -> StageDeclaration {
@@ -30,6 +31,29 @@ import Testing
             if window.finishesStage { break }
         }
         return (decisions, kinds, scheduler, history)
+    }
+
+    @Test("A run continues with a fixed ratio after an automatic one, and the other way round")
+    func switchesOnContinuing() throws {
+        func fixed(start: Int) -> StageDeclaration {
+            StageDeclaration(
+                name: "distil", index: 0, count: 1,
+                goal: .studentUpdates(count: 200, ratio: 4, criticWarmup: 0, control: nil), startStep: start,
+                checkpointInterval: 0, windowSteps: 32)
+        }
+        func continued(_ before: StageDeclaration, with after: StageDeclaration) -> RatioSchedule? {
+            let first = run(before, until: after.startStep) { step, _ in studentRows(step: step, lag: 0.2) }
+            var scheduler = StepScheduler(after, ratios: first.scheduler.ratios)
+            let changed = scheduler.takeDeclaredRatio(after: before.goal)
+            let second = run(after, ratios: scheduler.ratios) { step, _ in studentRows(step: step, lag: 0.2) }
+            #expect(changed?.firstStep == after.startStep)
+            #expect((first.kinds + second.kinds).count { $0 == .criticAndStudent } == 200)
+            return second.scheduler.ratios
+        }
+        let toFixed = try #require(continued(automatic(updates: 200), with: fixed(start: 60)))
+        #expect([0, 59, 60, 300].map(toFixed.ratio) == [1, 2, 4, 4])
+        let toAutomatic = try #require(continued(fixed(start: 0), with: automatic(updates: 200, start: 60)))
+        #expect([59, 60, 108, 156].map(toAutomatic.ratio) == [4, 1, 2, 3])
     }
 
     @Test("If the critic only keeps up from ratio 5 on, the ratio rises to 5, one step each period")
