@@ -14,7 +14,7 @@ from ._times import KINDS, Times, without_arrow
 from ._types import Array, Data, pandas
 from ._values import from_json, to_json
 
-# The limits of `dmd2`: see WordArray.swift.
+# The limits of `dmd2`: see NumberArray+Words.swift.
 FEW_CLASSES, MOST_CLASSES = 100, 50_000
 # The class in which it joins those of very few rows.
 RARE = "(rare)"
