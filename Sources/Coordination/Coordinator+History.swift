@@ -19,6 +19,15 @@ extension Coordinator {
         /// The goal with which each stage last began.
         package var goals: [String: StageDeclaration.Goal] = [:]
 
+        /// Takes the ratios that `dmd2 set` has chosen for the declared ones, so that the next declaration replaces them.
+        package mutating func yieldToDeclaredRatio() {
+            for (stage, schedule) in ratios {
+                guard case .studentUpdates(let count, _, let warmup, nil)? = goals[stage] else { continue }
+                goals[stage] = .studentUpdates(
+                    count: count, ratio: schedule.lastSegment.ratio, criticWarmup: warmup, control: nil)
+            }
+        }
+
         package init(
             lastLaunchNumber: Int = 0, ratios: [String: RatioSchedule] = [:], reached: [String: Int] = [:],
             updates: [String: StudentHistory] = [:], time: TimeLedger = TimeLedger(),

@@ -82,6 +82,7 @@ extension Coordinator {
         case .launching: "waiting for \(placement.rankCount - membership.members.count) of \(placement.rankCount) ranks"
         case .waitingForHosts: waitingMessage(at: now)
         case .resizing(let reason): "finishing the granted steps and saving (\(reason))"
+        case .running where hosts.growthDelaySeconds != nil: "there are more slots; the run grows if they stay"
         case .running: supervisor.lastCause.map { "restarted after: \($0)" } ?? "running"
         case .draining: "finishing the granted steps and saving, then stopping"
         case .reaping(let reason, _, _): "ending launch \(launchNumber): \(reason)"

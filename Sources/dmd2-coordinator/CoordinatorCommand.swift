@@ -55,6 +55,10 @@ struct SuperviseCommand: ParsableCommand {
         var configuration = try RunSettings.parse(yaml: check.configuration, fileName: options.config)
         let fresh = !goOn && options.run.beginsAgain(configuration)
         let layout = RunFolderLayout(configuration.run.folder)
+        // Nobody has typed the command that a restart or a requeued job repeats.
+        let ratioIsTyped =
+            !goOn && BatchJob()?.hasBegun(layout) != true
+            && options.run.overrides.assignments.contains { $0.hasPrefix("distil.ratio=") }
         // A run that begins again from its own choices keeps them.
         let bringsChoices = chosen || options.config.isSame(as: layout.choices)
         let choices = bringsChoices ? RunChoices(in: RunFolderLayout(options.config.parentFolder)) : nil
@@ -96,7 +100,7 @@ struct SuperviseCommand: ParsableCommand {
         if let notice = try check.outgrown.flatMap(folder.makeRoom) { tell(notice) }
         let program = try CoordinatorProgram(
             configuration: configuration, hosts: hosts, folder: folder, launch: launch, socket: socket, server: server,
-            finishesStop: goOn)
+            finishesStop: goOn, ratioIsTyped: ratioIsTyped)
         tell(launch.summary(slotsPerMachine: found?.map(\.slots).max()))
         if let host = configuration.coordinator.hostOutOfReach(found ?? []) {
             tell(
@@ -107,7 +111,11 @@ struct SuperviseCommand: ParsableCommand {
         // Nobody else has a copy of these keys, and the folder may be handed on.
         if makesKeys, endpoint.isLoopback { try? AtomicFile.remove(ownKeys) }
         withExtendedLifetime(folder) {}
-        if status != .done { throw CommandFailure(status, "\(configuration.run.name): \(message)") }
+        let advice =
+            status == .collapsed
+            ? "; dmd2 doctor \(layout.path.pathForShell) checks teacher and data, and the manual's Health.md says what else to change"
+            : ""
+        if status != .done { throw CommandFailure(status, "\(configuration.run.name): \(message)\(advice)") }
     }
 
     /// The pages' server; nil if none is asked for.

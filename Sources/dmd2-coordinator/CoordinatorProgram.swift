@@ -39,10 +39,11 @@ struct CoordinatorProgram: ~Copyable {
     private static let observationSeconds = 0.5
 
     /// Opens the journal. Takes over, or ends, the launch that a killed coordinator may have left running. It takes
-    /// over a launch that was asked to stop only if this coordinator replaces the killed one (`finishesStop`).
+    /// over a launch that was asked to stop only if this coordinator replaces the killed one (`finishesStop`). With
+    /// `ratioIsTyped`, the configuration's ratio replaces one from `dmd2 set`.
     init(
         configuration: RunSettings, hosts: HostDiscovery?, folder: OwnedRunFolder, launch: LaunchPlan,
-        socket: consuming RouterSocket, server: StatusServer?, finishesStop: Bool
+        socket: consuming RouterSocket, server: StatusServer?, finishesStop: Bool, ratioIsTyped: Bool
     ) throws {
         let journal = try Journal.writing(path: folder.layout.journal)
         let inbox = try Inbox()
@@ -50,9 +51,10 @@ struct CoordinatorProgram: ~Copyable {
         let processes = WorkerProcesses(plan: launch, endpoint: endpoint, layout: folder.layout, inbox: inbox)
         let earlier = try EarlierLaunch.adoptable(
             in: folder.layout, reachedAt: endpoint, plan: launch, journal: journal, finishesStop: finishesStop)
+        var history = try journal.history(after: folder.layout.lastLoggedLaunch)
+        if ratioIsTyped { history.yieldToDeclaredRatio() }
         let state = try Self.coordinator(
-            configuration, hosts: try hosts?.find(), launch: launch,
-            history: try journal.history(after: folder.layout.lastLoggedLaunch),
+            configuration, hosts: try hosts?.find(), launch: launch, history: history,
             resuming: try earlier.map { try journal.liveLaunch($0.order.launchNumber, on: $0.order.placement) })
         if let earlier { processes.adopt(earlier) }
         let logger = try FileLog.logger(path: folder.layout.coordinatorLog)

@@ -40,7 +40,7 @@ extension ProgramTests {
                 "dmd2", ["run", sandbox.configuration] + settings.flatMap { ["--set", $0] })
             #expect(outcome.exitCode == DMDCoordination.ExitStatus.collapsed.rawValue, "\(outcome.errors)")
             let last = try #require(outcome.complaints.last)
-            #expect(last.contains("distil collapsed at step"), "\(outcome.errors)")
+            #expect(last.contains("distil collapsed at step") && last.contains("dmd2 doctor"), "\(outcome.errors)")
 
             let journal = try LiveRun(folder: sandbox.runFolder).journal()
             let events = try journal.events()

@@ -47,6 +47,29 @@ extension ProgramTests {
             #expect(try run.journal().ratioSchedules()["distil"]?.segments.map(\.ratio) == [3, 1])
         }
 
+        @Test("A typed ratio replaces that of dmd2 set, also if the run began with it")
+        func typedRatio() async throws {
+            let sandbox = try Sandbox()
+            let command = [
+                "run", sandbox.configuration, "--until=distil", "--set=teacher.steps=2",
+                "--set=distil.studentUpdates=10000",
+            ]
+            let run = LiveRun(folder: sandbox.runFolder)
+            var step = 0
+            for (typed, ordered, last) in [([], "ratio=2", 2), ([], nil, 2), (["--set=distil.ratio=3"], nil, 3)] {
+                let process = try sandbox.start("dmd2", command + typed)
+                _ = try await run.reach("distil", step: step + 2)
+                if let ordered {
+                    #expect(try await sandbox.run("dmd2", ["set", ordered, sandbox.runFolder]).exitCode == 0)
+                }
+                kill(process.processIdentifier, SIGTERM)
+                #expect(try await sandbox.finish(process).exitCode == 75)
+                let history = try run.journal().history()
+                #expect(history.ratios["distil"]?.lastSegment.ratio == last)
+                step = history.reached["distil"] ?? 0
+            }
+        }
+
         @Test(
             "Under other launchers, only the first task starts a run",
             arguments: [["RANK", "WORLD_SIZE"], ["SLURM_PROCID", "SLURM_STEP_NUM_TASKS"], ["PMI_RANK", "PMI_SIZE"]])

@@ -38,7 +38,7 @@ package enum TeacherFileError: ErrorWithExitStatus, Equatable {
             "teacher.weights: \(error)"
         case .other(let path, let sha256, let wanted):
             "teacher.weights: \(path) has SHA-256 \(sha256), but teacher.weightsSHA256 is \(wanted): restore the original "
-                + "file, or begin another run"
+                + "file, or start over with --fresh"
         }
     }
 }

@@ -40,6 +40,7 @@ extension Worker {
         try lead.notice(
             "\(configuration.teacher.weights) is a bad teacher: "
                 + (other.map { "\(configuration.advice(toName: $0)), and start again" }
-                    ?? "a formula without a network removes noise from your data better; dmd2 doctor says more"))
+                    ?? "a formula without a network removes noise from your data better; dmd2 doctor \(folder.path.pathForShell) says more")
+        )
     }
 }

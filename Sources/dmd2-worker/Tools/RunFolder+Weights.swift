@@ -72,9 +72,9 @@ extension RunFolder {
             let elsewhere = try layout.nodeCheckpoints(of: role.stage).publishedSteps()
             let hint =
                 elsewhere.isEmpty
-                ? ""
+                ? "; dmd2 status \(path.pathForShell) says how the run is doing"
                 : " in the run folder, only on the ranks' own disks; save one with dmd2 checkpoint now"
-            throw CommandFailure(.inputMissing, "\(path): no checkpoint of \(role.stage) yet\(hint)")
+            throw CommandFailure(.inputMissing, "\(path): no checkpoint of \(role.stage)\(hint)")
         }
         guard let step else {
             let search = try store.newestVerified(settingAside: false)
