@@ -132,6 +132,18 @@ func squaredNorms(_ samples: Tensor) -> [Double] {
     return (0..<samples.shape[0]).map { VectorMath.sums(of: samples.pointer + $0 * size, count: size).squares }
 }
 
+/// The loss for a discriminator that does not take `x` for real, and its gradient by `x`.
+func deceptionLoss(of x: Tensor, weight: Float, _ logits: (Variable) -> Variable) -> LossGradient {
+    // The discriminator judges a copy on its own tape, because the gradient there is a result too.
+    let tape = Tape()
+    let copy = tape.input(x)
+    let logits = logits(copy)
+    let loss = adversarialLoss(logits.value, .real, weight: weight)
+    tape.backward([(logits, loss.gradient)])
+    guard let slope = copy.slot?.gradient else { preconditionFailure("deceptionLoss: the logits do not depend on x") }
+    return LossGradient(loss: loss.loss, gradient: slope)
+}
+
 /// The energy distance between two sets of rows (Székely and Rizzo 2013), without the term that only depends on the real ones,
 /// and its derivative by the generated ones. Each real row draws all generated ones, however far, so rare kinds are not forgotten.
 ///

@@ -83,8 +83,7 @@ extension RunConfiguration {
                         + "CPU alone; use cpu"
             },
             ConfigurationRelation("distil.matchingWeight", ["distil.ganWeight"]) {
-                $0.distil.matchingWeight == 0 && !$0.distil.usesGAN && !$0.distil.usesObservables
-                    && $0.distil.featureShare == 0
+                $0.distil.matchingWeight == 0 && !$0.distil.usesGAN && $0.distil.furtherLosses.isEmpty
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
             ConfigurationRelation(

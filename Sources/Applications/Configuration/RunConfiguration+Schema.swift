@@ -14,8 +14,10 @@ extension RunConfiguration: ConfigurationFile {
 
     /// Every key of the file, in the order in which it is written.
     package static let schema: [ConfigurationKey<Self>] =
-        RunSettings.schema.map { $0.inside(\.settings) } + dataKeys + networkKeys + precisionKeys + teacherKeys
-        + classifierKeys + imitateKeys + distilKeys + evaluateKeys
+        [
+            RunSettings.schema.map { $0.inside(\.settings) }, dataKeys, networkKeys, precisionKeys, teacherKeys,
+            classifierKeys, imitateKeys, distilKeys, furtherLossKeys, laterDistilKeys, evaluateKeys,
+        ].flatMap(\.self)
 
     private static let dataKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
@@ -504,19 +506,13 @@ extension RunConfiguration: ConfigurationFile {
             "strength of the GAN loss if distil.ganWeight is auto: the norm of its gradient at the samples, "
                 + "relative to that of the distribution-matching loss",
             before: 1),
-        ConfigurationKey(
-            "distil.observableShare", \.distil.observableShare, .notNegative,
-            "strength of a second discriminator, which reads summary statistics (observables) of the samples; "
-                + "measured like distil.ganShare; 0 = none", before: 0),
-        ConfigurationKey(
-            "distil.coverageShare", \.distil.coverageShare, .notNegative,
-            "strength of a loss that preserves rare kinds of examples, the energy distance between the "
-                + "observables of samples and data; measured like distil.ganShare; 0 = none",
-            before: 0),
-        ConfigurationKey(
-            "distil.featureShare", \.distil.featureShare, .notNegative,
-            "strength of a loss that compares samples and data in the features of a frozen network; "
-                + "measured like distil.ganShare; 0 = none; 3 by default if distil.features is set", before: 0),
+    ]
+
+    private static let furtherLossKeys = FurtherLossKind.all.map {
+        ConfigurationKey<Self>("distil.\($0.key)", \.distil[share: $0.name], .notNegative, $0.meaning, before: 0)
+    }
+
+    private static let laterDistilKeys: [ConfigurationKey<Self>] = [
         ConfigurationKey(
             "distil.features", \.distil.features, .any,
             "ONNX file of that frozen network, or of your own observables; empty = a ResNet-18, for pictures and maps",

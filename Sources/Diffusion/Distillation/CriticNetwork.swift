@@ -10,12 +10,10 @@ package struct CriticNetwork: Sendable {
     /// The adapters that student and critic train instead of the denoiser's weights; nil if they train all of these.
     package let adapters: LowRankAdapters?
     private let heads: [DiscriminatorHead]
-    /// The discriminator on observables is one of these, if there is any.
-    let observableHead: ObservableHead?, partHead: PartHead?
     /// They condition the network on the student's call. Nil without this condition.
     private let callVectors: CallVectors?
-    /// The weights of denoiser and heads that are trained.
-    package let layout: ParameterLayout
+    /// The weights of denoiser and heads that are trained. Further losses may append their own.
+    package var layout: ParameterLayout
     /// The student's trained weights.
     package var studentLayout: ParameterLayout { adapters?.layout ?? denoiser.layout }
 
@@ -23,10 +21,10 @@ package struct CriticNetwork: Sendable {
     /// U-Net the end of the encoder, as in the paper. `headGroups` is the number of groups in their normalisations, 32 in
     /// the paper. `calls` is the number of the student's calls that the critic tells apart.
     ///
-    /// Without any feature, there is no head. A further one reads the `observables`, if they are given.
+    /// Without any feature, there is no head.
     package init(
         _ denoiser: Denoiser, adapters: LowRankAdapters? = nil, features: [Feature] = [], headGroups: Int = 32,
-        calls: Int = 1, observables: RealObservables? = nil
+        calls: Int = 1
     ) {
         (self.denoiser, self.adapters) = (denoiser, adapters)
         let network = denoiser.backbone
@@ -39,13 +37,10 @@ package struct CriticNetwork: Sendable {
         callVectors =
             calls > 1 && network.embeddingChannels > 0
             ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
-        partHead = observables?.parts.map { PartHead(&layout, $0) }
-        observableHead = partHead == nil ? observables.map { ObservableHead(&layout, width: $0.width) } : nil
         self.layout = layout
     }
 
-    package init(_ denoiser: Denoiser, _ configuration: DistillationConfiguration, observables: RealObservables? = nil)
-    {
+    package init(_ denoiser: Denoiser, _ configuration: DistillationConfiguration) {
         let adapters =
             configuration.loraRank == 0
             ? nil
@@ -64,8 +59,7 @@ package struct CriticNetwork: Sendable {
         }
         self.init(
             denoiser, adapters: adapters, features: features, headGroups: groups,
-            calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1,
-            observables: configuration.observableShare > 0 ? observables : nil)
+            calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1)
     }
 
     /// The student's starting weights: the teacher's, or adapters that change nothing yet.

@@ -171,12 +171,31 @@ package struct DistillationConfiguration: Sendable, Equatable {
     // The sizes of gradients at the student's images, as multiples of the matching gradient's: see ``GradientShares``.
     /// That of the GAN loss, if `ganWeight` is `byShare`.
     package var ganShare = 1.0
-    /// That of a second discriminator, which reads ``ExampleObservables``. 0: there is none.
-    package var observableShare = 0.0
-    /// That of the energy distance between the observables of the student's images and of real ones. 0: no such loss.
-    package var coverageShare = 0.0
-    /// That of ``FeatureMatching``. 0: no such loss.
-    package var featureShare = 0.0
+    /// Those of the further losses that the student has.
+    private var furtherShares: [StudentLoss: Double] = [:]
+
+    /// 0: no such loss.
+    package subscript(share loss: StudentLoss) -> Double {
+        get { furtherShares[loss, default: 0] }
+        set { furtherShares[loss] = newValue == 0 ? nil : newValue }
+    }
+
+    package var furtherLosses: [FurtherLossKind] { FurtherLossKind.all.filter { self[share: $0.name] > 0 } }
+
+    package var observableShare: Double {
+        get { self[share: FurtherLossKind.observables.name] }
+        set { self[share: FurtherLossKind.observables.name] = newValue }
+    }
+
+    package var coverageShare: Double {
+        get { self[share: FurtherLossKind.coverage.name] }
+        set { self[share: FurtherLossKind.coverage.name] = newValue }
+    }
+
+    package var featureShare: Double {
+        get { self[share: FurtherLossKind.features.name] }
+        set { self[share: FurtherLossKind.features.name] = newValue }
+    }
 
     /// The ONNX file of the network whose features are matched. Empty: the ResNet that comes with the programs.
     package var features = ""
@@ -276,7 +295,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var usesObservables: Bool { observableShare > 0 || coverageShare > 0 }
 
     /// True if a loss reads real images.
-    package var usesRealImages: Bool { usesGAN || usesObservables || keepsBest || featureShare > 0 }
+    package var usesRealImages: Bool { usesGAN || keepsBest || !furtherLosses.isEmpty }
 
     /// The settings that depend on the number of the student's calls, as measured on digits and MNIST.
     ///

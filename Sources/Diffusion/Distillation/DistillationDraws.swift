@@ -61,8 +61,6 @@ package struct DistillationDraws {
     package var critic: NoiseDraw?
     package var realGAN: NoiseDraw?
     package var fakeGAN: NoiseDraw?
-    /// Each is nil without a loss that reads it.
-    package var observables: ObservableDraws?, parts: PartDraws?
 
     package init(
         student: StudentDraw, condition: Condition, realImages: Tensor, realCondition: Condition, matching: NoiseDraw?,
@@ -108,9 +106,9 @@ package struct DistillationDraws {
         }
         let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
-        // there. Observables and features are compared as whole sets, which must have the classes equally often.
+        // there. Further losses compare whole sets, which must have the classes equally often.
         var condition =
-            realCondition.hasDetails || configuration.usesObservables || configuration.featureShare > 0
+            realCondition.hasDetails || !configuration.furtherLosses.isEmpty
             ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
         if configuration.studentInput == .noisedData && call > 0 {
             student = .noisedImages(call: call, noise: noise(.studentNoise))
@@ -133,19 +131,6 @@ package struct DistillationDraws {
             fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
     }
 
-    /// Adds what the configuration's losses on observables need.
-    package mutating func add(
-        _ real: RealObservables, _ configuration: DistillationConfiguration, seed: UInt64, step: Int, firstSample: Int
-    ) {
-        if configuration.observableShare > 0, let own = real.parts {
-            parts = PartDraws(own, real: realImages, realCondition, seed: seed, step: step, firstSample: firstSample)
-        }
-        if configuration.coverageShare > 0 || configuration.observableShare > 0 && parts == nil {
-            observables = ObservableDraws(
-                real, count: condition.count, seed: seed, step: step, firstSample: firstSample)
-        }
-    }
-
     /// The student's call that a microbatch trains.
     ///
     /// The microbatches of a step share out the calls, so that each update serves all of them. A later call costs more,
@@ -162,22 +147,5 @@ extension DistillationConfiguration {
         let start = RandomStream(seed: seed, purpose: .studentCall)
             .integer(in: 0...trainedCallRange.count - 1, step: step, sample: 0)
         return DistillationDraws.call(among: trainedCallRange, microbatch: microbatch, start: start)
-    }
-}
-
-/// Inputs of one of the student's calls, and the images that the teacher's sampler makes from them. They are the
-/// targets of DMD's regression loss (arXiv 2311.18828, section 3.3). The paper only has students with one call.
-package struct NoiseImagePairs {
-    /// The student's call, counted from 0.
-    package let call: Int
-    /// `[N, H, W, C]`. For the first call it is unit noise. For a later one, it is the state of the teacher's sampler
-    /// at the call's noise level.
-    package let noise: Tensor
-    /// `[N, H, W, C]`.
-    package let images: Tensor
-    package let condition: Condition
-
-    package init(call: Int = 0, noise: Tensor, images: Tensor, condition: Condition) {
-        (self.call, self.noise, self.images, self.condition) = (call, noise, images, condition)
     }
 }

@@ -135,7 +135,7 @@ package struct RealObservables: Sendable {
     }
 
     /// The rows of examples, and the gradient by the examples for one by the rows.
-    func observe(_ examples: Tensor, _ condition: Condition) -> (rows: Tensor, gradient: (Tensor) -> Tensor) {
+    func observe(_ examples: Tensor, _ condition: Condition) -> ObservedRows {
         let observations = Self.observe(examples, condition, observables, \.self)
         let values = observations.flatMap(\.values)
         return (
@@ -204,53 +204,5 @@ package struct RealObservables: Sendable {
     }
 }
 
-/// What is random in the losses on observables, for one microbatch.
-package struct ObservableDraws {
-    /// Rows of real examples.
-    let real: Tensor
-    /// What the discriminator sees added to these rows once they are decorrelated, and to the student's.
-    let realNoise: Tensor, generatedNoise: Tensor
-
-    /// Real rows cost little, and more of them make both losses less noisy.
-    private static let fewestReal = 64
-
-    /// The more numbers a row has, the sooner the discriminator finds one that tells all, or learns the real rows by heart.
-    private static func noiseDeviation(width: Int) -> Float { min(0.8, 0.02 * Float(width)) }
-
-    package init(_ observables: RealObservables, count: Int, seed: UInt64, step: Int, firstSample: Int) {
-        let (realCount, width, all) = (max(count, Self.fewestReal), observables.width, observables.rows)
-        real = Tensor(uninitialized: Shape(realCount, width))
-        let places = RandomStream(seed: seed, purpose: .observableIndex, draw: firstSample)
-        for n in 0..<realCount {
-            let row = places.integer(in: 0...all.shape[0] - 1, step: step, sample: n)
-            (real.pointer + n * width).update(from: all.pointer + row * width, count: width)
-        }
-        func noise(_ count: Int, draw: Int) -> Tensor {
-            let unit = RandomStream(seed: seed, purpose: .observableNoise, draw: draw)
-                .normal(Shape(1, count * width), step: step, firstSample: firstSample)
-            return scale(Variable(unit.reshaped(Shape(count, width))), by: Self.noiseDeviation(width: width)).value
-        }
-        (realNoise, generatedNoise) = (noise(realCount, draw: 0), noise(count, draw: 1))
-    }
-}
-
-/// A discriminator that reads decorrelated rows of observables: two hidden layers.
-struct ObservableHead: Sendable {
-    private let first: LinearLayer, second: LinearLayer, output: LinearLayer
-
-    private static let channels = 128
-
-    /// Adds `head.observables.0.weight` and so on to the layout.
-    init(_ layout: inout ParameterLayout, width: Int) {
-        first = LinearLayer(&layout, "head.observables.0", inputs: width, outputs: Self.channels)
-        second = LinearLayer(&layout, "head.observables.2", inputs: Self.channels, outputs: Self.channels)
-        output = LinearLayer(&layout, "head.observables.4", inputs: Self.channels, outputs: 1)
-    }
-
-    /// Shapes: rows and noise `[N, width]`, result `[N, 1]`.
-    func callAsFunction(_ rows: Variable, noise: Tensor, _ weights: BoundWeights) -> Variable {
-        weights.ofOwnLayers.compute("observables", [add(rows, Variable(noise))]) { rows, weights in
-            [output(silu(second(silu(first(rows[0], weights)), weights)), weights)]
-        }[0]
-    }
-}
+/// The observables of samples `[N, ...]`, and the gradient by the samples for one by the rows.
+typealias ObservedRows = (rows: Tensor, gradient: (Tensor) -> Tensor)

@@ -17,13 +17,9 @@ package final class DistillationStage: TrainingStage {
 
     private static let student = 0
     private static let critic = 1
-    /// The moments of ``FeatureMatching``, if the student has that loss.
-    private static let moments = 2
 
-    // Names of metrics, beside those of `StudentMetric`.
-    private static let matchingLoss = "loss.matching", ganLoss = "loss.gan", regressionLoss = "loss.regression"
-    private static let denoisingLoss = "loss.denoising", observableLoss = "loss.observables",
-        featureLoss = "loss.features"
+    // Names of metrics, beside those of `StudentMetric` and `StudentLoss`.
+    private static let regressionLoss = "loss.regression", denoisingLoss = "loss.denoising"
 
     /// The measurements of a student update besides its losses.
     private let observed: [StudentMetric]
@@ -36,7 +32,9 @@ package final class DistillationStage: TrainingStage {
     private let seed: UInt64
     private let regression: Regression?
     let observables: RealObservables?
-    private let features: FeatureMatching?
+    private let further: [(name: StudentLoss, loss: any FurtherLoss)]
+    /// Theirs are the networks after the critic.
+    private let withStatistics: [any LossWithStatistics]
     private var shares: GradientShares
     private var leastDistance: Double?, bestUpdates: Double?
     private let evaluated: ExportedValues
@@ -51,16 +49,13 @@ package final class DistillationStage: TrainingStage {
         }
     }
 
-    private struct Turn {
-        let step: Int, kind: StepKind
-        var draws: DistillationDraws
+    private struct Microbatch {
+        let turn: Turn, kind: StepKind
         /// Nil until the student has drawn them.
         var images: Tensor?
-        var observedRows: Tensor?
-        var featureRows: FeatureMatching.Rows?
     }
-    /// What this step has drawn so far, by microbatch. The critic's update uses the images of the student's again.
-    private var turns: [Int: Turn] = [:]
+    /// What this step has drawn so far. The critic's update uses the images of the student's again.
+    private var drawn: [Int: Microbatch] = [:]
     private var discriminatorWeights: RangeSet<Int>?
 
     /// Student and critic start from `trained`, the weights of the teacher's network. A student that has imitated the teacher starts from `start`.
@@ -68,12 +63,13 @@ package final class DistillationStage: TrainingStage {
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         images: TrainingImages,
-        regression: Regression? = nil, observables: RealObservables? = nil, features: FeatureMatching? = nil,
+        regression: Regression? = nil, inputs: LossInputs? = nil,
         evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)
-        (self.observables, shares) = (observables, GradientShares(configuration, observables: observables))
+        let inputs = inputs ?? LossInputs(configuration, seed: seed)
+        (observables, shares) = (inputs.observables, GradientShares(configuration, observables: inputs.observables))
         (self.images, self.classes, self.seed) = (images, classes, seed)
         goal = .studentUpdates(
             count: configuration.studentUpdates, ratio: configuration.ratio.first,
@@ -82,7 +78,15 @@ package final class DistillationStage: TrainingStage {
         (microbatches, batch) = (configuration.microbatches, configuration.batch)
         checkpointInterval = configuration.checkpointEverySteps
         let teacher = FrozenTeacher(configuration, denoiser: denoiser, trained: trained)
-        step = DistillationStep(denoiser, teacher: teacher.denoiser, configuration, observables: observables)
+        var further: [(name: StudentLoss, loss: any FurtherLoss)] = []
+        step = DistillationStep(denoiser, teacher: teacher.denoiser, configuration) { critic in
+            for kind in configuration.furtherLosses { further.append((kind.name, kind.make(inputs, &critic))) }
+        }
+        self.further = further
+        withStatistics = further.compactMap { $0.loss as? any LossWithStatistics }
+        func furtherMetrics(ofHeads: Bool) -> [String] {
+            further.filter { ($0.loss is any LossWithHead) == ofHeads }.map(\.name.metric)
+        }
         var optimizer = AdamWConfiguration()
         optimizer.matrices = configuration.optimizer
         optimizer.beta1 = Float(configuration.beta1)
@@ -109,7 +113,6 @@ package final class DistillationStage: TrainingStage {
         weights = .init(
             teacher: teacher.weights(beside: critic), student: student.weights,
             critic: critic.weights)
-        self.features = features
         let pair = [
             TrainedNetwork(
                 name: "student", optimizer: student,
@@ -117,21 +120,23 @@ package final class DistillationStage: TrainingStage {
                 averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp,
                 best: configuration.keepsBest ? student.newVector() : nil,
                 follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
-                metricNames: [Self.matchingLoss, Self.ganLoss] + (regression == nil ? [] : [Self.regressionLoss])
-                    + observed.map(\.rawValue) + shares.losses.map(\.normName)
-                    + (features == nil ? [] : [Self.featureLoss])),
+                metricNames: [StudentLoss.matching, .gan].map(\.metric)
+                    + (regression == nil ? [] : [Self.regressionLoss])
+                    + observed.map(\.rawValue) + shares.losses.map(\.normName) + furtherMetrics(ofHeads: false)),
             TrainedNetwork(
                 name: "critic", optimizer: critic,
                 learningRate: configuration.criticLearningRateSchedule,
                 // The ratio can change, so the number of critic updates is not known in advance.
                 decayPace: student, averageKeep: 0,
-                metricNames: [Self.denoisingLoss] + (configuration.observableShare > 0 ? [Self.observableLoss] : [])
+                metricNames: [Self.denoisingLoss] + furtherMetrics(ofHeads: true)
                     + (configuration.usesGAN
                         ? [StudentMetric.headLoss, .realLogit, .generatedLogit].map(\.rawValue) : [])),
         ]
         networks =
             pair
-            + (features.map { [TrainedNetwork(name: "features", statistics: $0.moments)] } ?? [])
+            + further.compactMap { name, loss in
+                (loss as? any LossWithStatistics).map { TrainedNetwork(name: name.name, statistics: $0.statistics) }
+            }
     }
 
     /// The student's updates so far.
@@ -167,60 +172,50 @@ package final class DistillationStage: TrainingStage {
     }
 
     package func updates(of kind: StepKind) -> [Int] {
-        (kind == .criticAndStudent ? [Self.student] : []) + (features == nil ? [] : [Self.moments]) + [Self.critic]
+        (kind == .criticAndStudent ? [Self.student] : []) + networks.indices.suffix(withStatistics.count) + [
+            Self.critic
+        ]
     }
 
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
-        var turn =
-            try turns[microbatch]
-            ?? Turn(step: index, kind: kind, draws: draw(step: index, microbatch: microbatch, kind))
+        var own = try drawn[microbatch] ?? draw(step: index, microbatch: microbatch, kind)
         precondition(
-            (turn.step, turn.kind) == (index, kind),
+            (own.turn.step, own.kind) == (index, kind),
             "DistillationStage: step \(index) would use what was drawn for another")
         // The critic comes last.
-        defer { if network != Self.critic { turns[microbatch] = turn } }
-        let first = microbatch * microbatchSize
-        if network == Self.student { return try trainStudent(&turn, firstSample: first, gradient: gradient) }
-        let images = turn.images ?? step.images(turn.draws, weights)
-        guard network == Self.moments, let features else {
-            return trainCritic(turn, images: images, gradient: gradient)
+        defer { if network != Self.critic { drawn[microbatch] = own } }
+        if network == Self.student { return try trainStudent(&own, gradient: gradient) }
+        let images = own.images ?? step.images(own.turn.draws, weights)
+        if network == Self.critic { return trainCritic(own.turn, images: images, gradient: gradient) }
+        own.images = images
+        let loss = withStatistics[network - Self.critic - 1]
+        if let fault = loss.propose(gradient, samples: images, own.turn), hasRealImages {
+            throw DataMismatch(found: fault.found, wanted: fault.wanted, cure: fault.cure)
         }
-        let rows = turn.featureRows ?? features.rows(of: images, turn.draws.condition, step: index, firstSample: first)
-        features.propose(
-            gradient, generated: rows,
-            call: turn.draws.student.call, realImages: turn.draws.realImages, turn.draws.realCondition, step: index,
-            firstSample: first)
-        func isFinite(_ x: Tensor) -> Bool { x.buffer.allSatisfy(\.isFinite) }
-        // One such example would spoil the real moments for good. A student that is not finite is left to the checks of health.
-        if hasRealImages, !configuration.features.isEmpty, index < configuration.realFeatureSteps, !isFinite(gradient),
-            rows.allSatisfy(isFinite)
-        {
-            throw DataMismatch(
-                found: "examples whose features are not finite", wanted: "finite ones from distil.features",
-                cure: "guard its logarithms, roots and divisions, and add --fresh")
-        }
-        turn.images = images
         return [:]
     }
 
-    private func trainStudent(_ turn: inout Turn, firstSample: Int, gradient: Tensor) throws -> [String: Float] {
+    private func trainStudent(_ microbatch: inout Microbatch, gradient: Tensor) throws -> [String: Float] {
+        let turn = microbatch.turn
         let (draws, call) = (turn.draws, turn.draws.student.call)
         var metrics: [String: Float] = [:]
         let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
         { images in
-            let match = features?.match(images, draws.condition, call: call, step: turn.step, firstSample: firstSample)
-            (turn.featureRows, metrics[Self.featureLoss]) = (match?.rows, match?.divergence)
-            return match?.slope
+            further.map { name, loss in
+                let own = loss.loss(of: images, turn, critic: weights.critic)
+                if !(loss is any LossWithHead) { metrics[name.metric] = own.loss }
+                return Slope(further: name, own.gradient, strength: loss.strength)
+            }
         }
-        (turn.images, turn.observedRows) = (result.images, result.observedRows)
-        metrics[Self.matchingLoss] = result.matching?.loss ?? 0
-        metrics[Self.ganLoss] = result.adversarialLoss ?? 0
+        microbatch.images = result.images
+        metrics[StudentLoss.matching.metric] = result.matching?.loss ?? 0
+        metrics[StudentLoss.gan.metric] = result.adversarialLoss ?? 0
         if let regression {
             let pairs = try regression.pairs.draw(
-                microbatchSize, call: call, seed: seed, step: turn.step, firstSample: firstSample)
-            metrics[Self.regressionLoss] = step.regressionGradient(
+                microbatchSize, call: call, seed: seed, step: turn.step, firstSample: turn.firstSample)
+            metrics[Self.regressionLoss] = step.sampler.regressionGradient(
                 pairs, weights.student, weight: Float(configuration.regressionWeight), distance: regression.distance,
                 gradient: gradient)
         }
@@ -250,12 +245,16 @@ package final class DistillationStage: TrainingStage {
     }
 
     private func trainCritic(_ turn: Turn, images: Tensor, gradient: Tensor) -> [String: Float] {
+        var metrics: [String: Float] = [:]
+        for case (let name, let loss as any LossWithHead) in further {
+            let tape = Tape()
+            metrics[name.metric] = loss.trainHead(
+                on: images, turn, .tracked(weights.critic, on: tape, gradient: gradient), tape)
+        }
         let result = step.criticGradient(
-            turn.draws, images: images, observedRows: turn.observedRows, weights, gradient: gradient,
-            discriminatorWeights: discriminatorWeights)
+            turn.draws, images: images, weights, gradient: gradient, discriminatorWeights: discriminatorWeights)
         discriminatorWeights = result.discriminatorWeights
-        var metrics = [Self.denoisingLoss: result.denoisingLoss ?? 0]
-        metrics[Self.observableLoss] = result.observableLoss
+        metrics[Self.denoisingLoss] = result.denoisingLoss ?? 0
         metrics[StudentMetric.headLoss.rawValue] = result.adversarialLoss
         metrics[StudentMetric.realLogit.rawValue] = result.realLogit
         metrics[StudentMetric.generatedLogit.rawValue] = result.generatedLogit
@@ -263,7 +262,7 @@ package final class DistillationStage: TrainingStage {
     }
 
     package func didUpdate(network: Int, metrics: [String: Double]) {
-        if let loss = metrics[Self.observableLoss] { shares.note(observableLoss: loss) }
+        for (_, loss) in further { loss.didUpdate(metrics: metrics) }
         guard network == Self.student else { return }
         for loss in shares.losses { shares.note(metrics[loss.normName] ?? 0, of: loss) }
     }
@@ -272,25 +271,26 @@ package final class DistillationStage: TrainingStage {
         get {
             var state = Dictionary(uniqueKeysWithValues: shares.norms.map { ($0.normName, $1) })
             (state["best.distance"], state["best.updates"]) = (leastDistance, bestUpdates)
-            if configuration.observableShare > 0 { state[Self.observableLoss] = shares.observableLoss }
-            return state
+            return further.reduce(state) {
+                $0.merging($1.loss.state) { _, _ in preconditionFailure("two states have one name") }
+            }
         }
         set {
             for loss in shares.losses { shares.norms[loss] = newValue[loss.normName] }
-            if let loss = newValue[Self.observableLoss] { shares.observableLoss = loss }
+            for (_, loss) in further { loss.state = newValue }
             (leastDistance, bestUpdates) = (newValue["best.distance"], newValue["best.updates"])
         }
     }
 
-    package func endStep() { turns.removeAll(keepingCapacity: true) }
+    package func endStep() { drawn.removeAll(keepingCapacity: true) }
 
     /// Makes the student's calls that need no gradient.
     package func workAhead(step index: Int, kind: StepKind, microbatch: Int) throws {
-        var turn = Turn(step: index, kind: kind, draws: try draw(step: index, microbatch: microbatch, kind))
-        turn.draws.student = .computed(
-            call: turn.draws.student.call, input: step.studentInput(turn.draws, weights.student))
-        if kind != .criticAndStudent { turn.images = step.images(turn.draws, weights) }
-        turns[microbatch] = turn
+        var own = try draw(step: index, microbatch: microbatch, kind)
+        let draws = own.turn.draws
+        own.turn.draws.student = .computed(call: draws.student.call, input: step.studentInput(draws, weights.student))
+        if kind != .criticAndStudent { own.images = step.images(own.turn.draws, weights) }
+        drawn[microbatch] = own
     }
 
     /// The best student can be a tenth of the stage old, and would hide a collapse.
@@ -301,24 +301,17 @@ package final class DistillationStage: TrainingStage {
     /// How the student samples.
     package var sampler: StudentSampler { step.sampler }
 
-    private func draw(step index: Int, microbatch: Int, _ kind: StepKind) throws -> DistillationDraws {
+    private func draw(step index: Int, microbatch: Int, _ kind: StepKind) throws -> Microbatch {
+        let first = microbatch * microbatchSize
         let (real, known) = try examples(step: index, microbatch: microbatch)
         let condition = step.denoiser.condition(
-            known, ofExamples: real, weights.teacher, seed: seed, step: index, firstSample: microbatch * microbatchSize)
-        var draws = DistillationDraws(
+            known, ofExamples: real, weights.teacher, seed: seed, step: index, firstSample: first)
+        let draws = DistillationDraws(
             configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: classes, seed: seed,
-            step: index, firstSample: microbatch * microbatchSize, realImages: real, realCondition: condition,
+            step: index, firstSample: first, realImages: real, realCondition: condition,
             updatesStudent: kind == .criticAndStudent)
-        if let observables {
-            draws.add(observables, configuration, seed: seed, step: index, firstSample: microbatch * microbatchSize)
-        }
-        return draws
+        return Microbatch(turn: Turn(step: index, firstSample: first, draws: draws), kind: kind)
     }
-}
-
-extension StudentLoss {
-    /// The name of its gradient's norm before a share weighs it, as a metric and in the stage's state.
-    fileprivate var normName: String { "unweighted_gradient.\(rawValue)" }
 }
 
 extension StudentMetric {

@@ -68,7 +68,7 @@ package final class ImitationStage: TrainingStage {
         let isLastUse = (index / Self.batchesInTurn + 1).isMultiple(of: settings.reuse)
         pairs[first] = isLastUse ? nil : own
         return [
-            "loss": step.regressionGradient(
+            "loss": step.sampler.regressionGradient(
                 own, networks[0].optimizer.weights, weight: 1, distance: distance, gradient: gradient)
         ]
     }

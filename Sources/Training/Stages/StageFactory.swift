@@ -76,15 +76,15 @@ package struct StageFactory {
         regression: DistillationStage.Regression? = nil
     ) throws -> DistillationStage {
         let images = TrainingImages(examples, seed: studentSeed)
+        var inputs = LossInputs(configuration.distil, seed: studentSeed)
+        (inputs.labelCount, inputs.numberCount) = (configuration.network.labelCount, configuration.network.numberCount)
+        if configuration.distil.usesObservables || configuration.distil.keepsBest {
+            inputs.observables = try realObservables(images, teacher: trained)
+        }
+        if configuration.distil.featureShare > 0 { inputs.features = try features(images) }
         return DistillationStage(
             configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
-            classes: configuration.network.trainedLabelCount, images: images, regression: regression,
-            observables: configuration.distil.usesObservables || configuration.distil.keepsBest
-                ? try realObservables(images, teacher: trained) : nil,
-            features: configuration.distil.featureShare > 0
-                ? FeatureMatching(
-                    try features(images), configuration.distil, classes: configuration.network.labelCount,
-                    numberCount: configuration.network.numberCount, seed: studentSeed) : nil,
+            classes: configuration.network.trainedLabelCount, images: images, regression: regression, inputs: inputs,
             evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
     }
 

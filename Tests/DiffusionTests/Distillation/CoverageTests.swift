@@ -31,10 +31,11 @@ struct CoverageTests {
     func earnedShare() {
         var configuration = DistillationConfiguration()
         configuration.observableShare = 3
-        var shares = GradientShares(configuration)
-        let norms: [StudentLoss: Float] = [.matching: 2, .observables: 4]
-        #expect(shares.weight(of: .observables, among: norms) == 0.25)
-        for _ in 0..<100 { shares.note(observableLoss: 0.8) }
-        #expect(shares.weight(of: .observables, among: norms) == 1.5)
+        let (shares, loss) = (GradientShares(configuration), FurtherLossKind.observables.name)
+        let norms: [StudentLoss: Float] = [.matching: 2, loss: 4]
+        var record = DiscriminatorRecord()
+        #expect(shares.weight(of: loss, among: norms, strength: record.strength) == 0.25)
+        for _ in 0..<100 { record.note([loss.metric: 0.8]) }
+        #expect(shares.weight(of: loss, among: norms, strength: record.strength) == 1.5)
     }
 }

@@ -35,7 +35,7 @@ struct RegressionLossTests {
         let tiny = TinyNetworks(configuration)
         let pairs = Self.pairs(call: call)
         let gradient = Tensor(repeating: 0, tiny.networks.student.values.shape)
-        let loss = tiny.step.regressionGradient(
+        let loss = tiny.step.sampler.regressionGradient(
             pairs, tiny.networks.student, weight: 0.25, distance: meanSquaredDistance, gradient: gradient)
         func distance(_ student: NetworkWeights) -> Double {
             // By hand: the denoiser at 5 times the unit noise, or at what a later call finds, against the images.

@@ -37,6 +37,19 @@ package struct FeatureLayer: Sendable {
     }
 }
 
+extension FurtherLossKind {
+    static let features = Self(
+        name: StudentLoss("features"), key: "featureShare",
+        meaning: "strength of a loss that compares samples and data in the features of a frozen network; "
+            + "measured like distil.ganShare; 0 = none; 3 by default if distil.features is set"
+    ) { inputs, _ in
+        guard let network = inputs.features else { preconditionFailure("distil.featureShare: no network") }
+        return FeatureMatching(
+            network, inputs.configuration, classes: inputs.labelCount, numberCount: inputs.numberCount,
+            seed: inputs.seed)
+    }
+}
+
 /// Distribution matching in frozen features. In each layer, normal fits to the real and the generated features take the places of
 /// teacher and critic.
 ///
@@ -52,7 +65,7 @@ package final class FeatureMatching {
     /// The features of a microbatch: `[examples · places, width]` for each layer.
     package typealias Rows = [Tensor]
 
-    /// All means and covariances. They have the form of weights, so a run sums, shares and saves them as it does a network's.
+    /// All means and covariances.
     package let moments: NetworkWeights
 
     private let network: any FrozenFeatures
@@ -214,6 +227,39 @@ package final class FeatureMatching {
                 change, of: moments, towards: rows[index],
                 rates: (boost * max(even.mean, Self.mostRate), step > 0 ? boost * max(even.covariance, rate) : 0))
         }
+    }
+}
+
+extension FeatureMatching: LossWithStatistics {
+    /// The student's features, for the update of the moments.
+    private struct Generated { let rows: Rows }
+
+    package var statistics: NetworkWeights { moments }
+
+    package func loss(of samples: Tensor, _ turn: Turn, critic: NetworkWeights) -> LossGradient {
+        let (rows, slope, divergence) = match(
+            samples, turn.draws.condition, call: turn.draws.student.call, step: turn.step, firstSample: turn.firstSample
+        )
+        _ = turn.once { Generated(rows: rows) }
+        return LossGradient(loss: divergence, gradient: slope)
+    }
+
+    package func propose(_ change: Tensor, samples: Tensor, _ turn: Turn) -> SpoiltStatistics? {
+        let (draws, step, first) = (turn.draws, turn.step, turn.firstSample)
+        let generated = turn.once {
+            Generated(rows: rows(of: samples, draws.condition, step: step, firstSample: first))
+        }.rows
+        propose(
+            change, generated: generated, call: draws.student.call, realImages: draws.realImages, draws.realCondition,
+            step: step, firstSample: first)
+        func isFinite(_ x: Tensor) -> Bool { x.buffer.allSatisfy(\.isFinite) }
+        // One such example would spoil the real moments for good. A student that is not finite is left to the checks of health.
+        guard !configuration.features.isEmpty, step < configuration.realFeatureSteps, !isFinite(change),
+            generated.allSatisfy(isFinite)
+        else { return nil }
+        return SpoiltStatistics(
+            found: "examples whose features are not finite", wanted: "finite ones from distil.features",
+            cure: "guard its logarithms, roots and divisions, and add --fresh")
     }
 }
 
