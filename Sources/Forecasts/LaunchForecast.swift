@@ -13,8 +13,6 @@ package struct LaunchForecast: Encodable, Sendable {
         package let nodes: Int
         /// The microbatches of the rank that has the most.
         package let microbatches: Int
-        /// The name of `microbatches` in earlier versions.
-        package let shards: Int
         package let rank_mebibytes: Int
         /// The memory of the machine that has the most ranks.
         package let node_mebibytes: Int
@@ -53,8 +51,6 @@ package struct LaunchForecast: Encodable, Sendable {
 
     package let batch: Int
     package let microbatches: Int
-    /// The name of `microbatches` in earlier versions.
-    package let shards: Int
     package let threads: Int
     package let reduction: String
     package let ranks_per_node: Int
@@ -94,7 +90,7 @@ package struct LaunchForecast: Encodable, Sendable {
             let microbatches = (settings.microbatches + count - 1) / count
             return Row(
                 ranks: count, nodes: (count + connection.ranksPerNode - 1) / connection.ranksPerNode,
-                microbatches: microbatches, shards: microbatches, rank_mebibytes: rankBytes >> 20,
+                microbatches: microbatches, rank_mebibytes: rankBytes >> 20,
                 node_mebibytes: together * rankBytes >> 20,
                 fits: nodeBytes.map { together * rankBytes <= $0 } ?? true,
                 fits_cores: together * measured.threads <= nodeCores, cycle_seconds: cycle.seconds,
@@ -119,7 +115,7 @@ package struct LaunchForecast: Encodable, Sendable {
                 part("", "data", memory.dataBytes),
                 part("", "program", MemoryForecast.programBytes),
             ] + (memory.preparationBytes > 0 ? [part("", "more to prepare the data", memory.preparationBytes)] : [])
-        (batch, microbatches, shards) = (settings.batch, settings.microbatches, settings.microbatches)
+        (batch, microbatches) = (settings.batch, settings.microbatches)
         threads = measured.threads
         reduction = configuration.launch.reduction.rawValue
         ranks_per_node = connection.ranksPerNode

@@ -85,7 +85,7 @@ struct LaunchPlan: Sendable {
     ) -> [String: String] {
         [
             ControlEnvironment.endpoint: endpoint, ControlEnvironment.launchNumber: "\(launchNumber)",
-            ControlEnvironment.formerLaunchNumber: "\(launchNumber)", ControlEnvironment.hosts: placement.description,
+            ControlEnvironment.hosts: placement.description,
             "OMP_NUM_THREADS": "\(settings.threadsPerRank)", Niceness.variable: "\(Niceness.own)",
             ControlEnvironment.restart: isRestart ? "1" : "0", ControlEnvironment.crowding: "\(placement.crowding)",
             // This overrules any ``CoreBinding`` in the login scripts of other machines.

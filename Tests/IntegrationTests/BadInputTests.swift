@@ -286,7 +286,7 @@ extension ProgramTests {
                 ("dmd2", ["run"]), ("dmd2", ["fly"]), ("dmd2", ["run", "tiny.yaml", "--stop-after", "0"]),
                 ("dmd2", ["run", "tiny.yaml", "--until", "lunch"]), ("dmd2", ["set", "ratio=0"]),
                 ("dmd2", ["bench", "step", "--cycles", "0"]),
-                ("dmd2", ["bench", "reduce", "--ranks", "0"]), ("dmd2", ["bench", "sample", "--batch", "0"]),
+                ("dmd2", ["bench", "step", "--ranks", "0"]), ("dmd2", ["bench", "sample", "--batch", "0"]),
                 ("dmd2", ["bench", "step", "--ranks", "0"]), ("dmd2", ["plan", "tiny.yaml", "--ranks", "1,x"]),
                 ("dmd2-coordinator", ["--speed"]), ("dmd2-worker", ["--config"]),
                 ("dmd2-worker", ["--config", "tiny.yaml", "--stop-after", "0"]),

@@ -18,7 +18,7 @@ extension ProgramTests {
             let commands = [
                 "dmd2": [
                     run + " --print-weights-hash", run, "config digits", "--version", "status run --json", "events run",
-                    "explain run", "checkpoint ls run", "doctor", "bench reduce --ranks 1 --rounds 1",
+                    "explain run", "checkpoint ls run", "doctor", "bench sample digits --batch 1",
                 ],
                 "dmd2-worker": ["--help", "manual"], "dmd2-coordinator": ["--help"],
             ]

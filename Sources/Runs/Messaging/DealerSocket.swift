@@ -96,8 +96,6 @@ package enum ControlEnvironment {
     package static let keys = "DMD2_KEYS"
     /// Variable with the number of the launch.
     package static let launchNumber = "DMD2_LAUNCH_NUMBER"
-    /// The name of that variable in earlier versions, for programs that the workers start.
-    package static let formerLaunchNumber = "DMD2_GENERATION"
     /// Variable with the machines of the launch and their ranks, `node1:2,node2:2`; empty: this machine.
     package static let hosts = "DMD2_HOSTS"
     /// Variable with the launch's ``RankPlacement/crowding``.

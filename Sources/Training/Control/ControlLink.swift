@@ -149,7 +149,7 @@ extension ControlEnvironment {
     ) throws -> CoordinatorLink? {
         let environment = ProcessInfo.processInfo.environment
         guard let address = environment[endpoint] else { return nil }
-        let text = environment[launchNumber] ?? environment[formerLaunchNumber] ?? ""
+        let text = environment[launchNumber] ?? ""
         guard let launchNumber = Int(text), launchNumber >= 1 else {
             throw ControlError.badEnvironment(variable: self.launchNumber, value: text)
         }

@@ -16,8 +16,6 @@ package struct CycleBenchmarkLine: Encodable, Sendable {
     let ranks: Int
     /// The parts of a batch, each computed alone, and how their gradients are summed.
     let microbatches: Int
-    /// The name of `microbatches` in earlier versions.
-    let shards: Int
     let reduction: String
     let seconds_per_cycle: Double
     let critic_images_per_second: Double
@@ -52,7 +50,7 @@ package struct CycleBenchmarkLine: Encodable, Sendable {
 
     package init(_ configuration: RunConfiguration, cycles: Int, warmup: Int, _ measured: CycleBenchmark.Measurement) {
         let network = configuration.network
-        (ranks, microbatches, shards) = (measured.ranks, measured.microbatches, measured.microbatches)
+        (ranks, microbatches) = (measured.ranks, measured.microbatches)
         device = NetworkDevice.ofProcess.map { "\($0.name) through XLA" } ?? "cpu"
         reduction = configuration.launch.reduction.rawValue
         seconds_per_cycle = measured.secondsPerCycle

@@ -16,11 +16,13 @@ import SystemPackage
 struct BenchCommand: ParsableCommand {
     static let configuration = ToolDescription.bench.configuration(
         subcommands: [
-            StepBenchCommand.self, StepRankCommand.self, KernelsBenchCommand.self, ReduceBenchCommand.self,
-            ReduceRankCommand.self, ScaleBenchCommand.self,
-            SampleBenchCommand.self, ModelBenchCommand.self, StatusBenchCommand.self,
+            StepBenchCommand.self, StepRankCommand.self, KernelsBenchCommand.self, ScaleBenchCommand.self,
+            SampleBenchCommand.self, ModelBenchCommand.self,
         ])
 }
+
+/// The least power of two that gives each rank a microbatch.
+func microbatchCount(ranks: Int) -> Int { ranks > 1 ? 2 * microbatchCount(ranks: (ranks + 1) / 2) : 1 }
 
 /// The subject of a benchmark: the standard case or a configuration, and the number of threads.
 struct BenchmarkSubject: ParsableArguments {

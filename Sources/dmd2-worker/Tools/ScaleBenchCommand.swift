@@ -45,7 +45,7 @@ struct ScaleBenchCommand: ParsableCommand {
         }
         var configuration = cluster.tflops == nil ? wanted.onThisProcessor : wanted
         // The standard case has one microbatch, and a batch that ranks can share.
-        let needed = ReductionBenchmark.microbatchCount(ranks: (machines.counts.max() ?? 1) * ranksPerNode)
+        let needed = microbatchCount(ranks: (machines.counts.max() ?? 1) * ranksPerNode)
         if subject.config == nil, configuration.distil.batch.isMultiple(of: needed) {
             configuration.distil.microbatches = max(needed, configuration.distil.microbatches)
         }

@@ -85,7 +85,7 @@ struct CycleOptions: ParsableArguments {
     /// The number of microbatches for these ranks. Throws a `CommandFailure` if they would not be equal.
     func microbatches(_ configuration: RunConfiguration, ranks: Int) throws -> Int {
         let own = configuration.distil.microbatches
-        let microbatches = own >= ranks ? own : ReductionBenchmark.microbatchCount(ranks: ranks)
+        let microbatches = own >= ranks ? own : microbatchCount(ranks: ranks)
         guard configuration.distil.batch.isMultiple(of: microbatches) else {
             throw CommandFailure(
                 .usage,

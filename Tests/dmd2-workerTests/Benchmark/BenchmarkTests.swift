@@ -26,7 +26,7 @@ struct BenchmarkTests {
         ]
         let ours: Set = [
             "warmup", "images_per_second", "teraflop_per_cycle", "peak_gflops", "peak_source", "share_of_peak",
-            "seconds_by_operation", "precision", "microbatches", "shards", "reduction",
+            "seconds_by_operation", "precision", "microbatches", "reduction",
             "device",
         ]
         #expect(Set(line.keys) == peers.union(ours))
@@ -72,20 +72,6 @@ struct BenchmarkTests {
                 "norm, modulation, SiLU forward", "norm, modulation, SiLU backward", "attention forward",
                 "attention backward", "packing forward", "packing backward", "matrix product", "add", "AdamW",
             ]))
-    }
-
-    @Test("The stable reduction gives every rank the bits of a single rank", arguments: [1, 2, 3])
-    func reduction(ranks: Int) throws {
-        let results = try InProcessCommunicator.run(rankCount: ranks) { communicator in
-            try ReductionBenchmark(communicator, rounds: 2).run(sizes: [1024, 4096].map(ReductionBenchmark.evenLayout))
-        }
-        let measured = try #require(results[0])
-        #expect(results.dropFirst().allSatisfy { $0 == nil })
-        #expect(measured.reductions.map(\.elements) == [1024, 4096, 1024, 4096])
-        let stable = measured.reductions.filter { $0.reduction == ReductionMode.stable.rawValue }
-        #expect(stable.count == 2 && stable.allSatisfy { $0.same_bits_on_all_ranks && $0.same_bits_as_one_rank })
-        let row = try #require(try object(measured)["reductions"] as? [[String: Any]]).first
-        #expect(row?["gigabytes_per_second"] != nil && row?["milliseconds"] != nil)
     }
 
     @Test("Sampling times one call of the student and every call of the teacher")

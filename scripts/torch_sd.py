@@ -1,1 +1,0 @@
-compare/torch_sd.py
