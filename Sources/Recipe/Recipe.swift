@@ -279,12 +279,11 @@ package struct Recipe {
             }
             try cost.check(run, seconds: budget.seconds)
         }
-        guard run.teacher.isONNX, !run.needsSingleSteps, run.kind is any ArrayKind,
-            givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"])
+        guard !run.needsSingleSteps, givenKeys.isDisjoint(with: ["teacher.sampler", "evaluate.teacherHeunSteps"])
         else { return cost }
         guard
             let choice = SamplerChoice(
-                run, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
+                opened, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
         else {
             draft.notes.append(
                 "chose the sampler \(run.teacher.sampler.rawValue) without a trial, for which the minutes or the examples are too few; "

@@ -31,8 +31,10 @@ package struct SamplerChoice {
         func cost(_ candidate: Candidate) -> Double {
             Double(run.sampler(candidate.sampler, steps: candidate.steps, guidance: 1).networkCalls) * secondsPerCall
         }
+        // A briefly trained teacher of pictures may leave noise in them, unless its sampler forgets earlier errors.
         let others: [Candidate] = [
-            (.dpmSolver, steps), (.ancestral, 50), (.predictorCorrector, 100), (.predictorCorrector, 500),
+            (run.kind.valuesAreBounded ? .ancestral : .dpmSolver, steps), (.ancestral, 50), (.predictorCorrector, 100),
+            (.predictorCorrector, 500),
         ]
         for other in others {
             let affordable =

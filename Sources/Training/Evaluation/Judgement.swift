@@ -174,7 +174,8 @@ extension Judgement {
         if run.teacherIsGiven {
             return
                 "The teacher is no nearer to the data, so a better teacher would help most. If it does better in your own code, set "
-                + "teacher.sampler and evaluate.teacherHeunSteps to match that, and check that it was trained on these data."
+                + "teacher.sampler (ancestral is DDPM's) and evaluate.teacherHeunSteps to match that, and check that it was "
+                + "trained on these data."
         }
         // A finding names a class as `kind = muon`.
         if run.hasCategories, teacher.differences.contains(where: { $0.contains(" = ") }) {
