@@ -11,11 +11,12 @@ package protocol FurtherLoss: AnyObject {
     /// The part of its share that it has earned so far. By default it is 1.
     var strength: Float { get }
 
-    /// Numbers by name that outlive a step. Checkpoints have them. By default there are none.
+    /// Numbers by name that outlive a step. Checkpoints have them. The setter gets those of the whole stage. By default there
+    /// are none.
     var state: [String: Double] { get set }
 
-    /// Learns the means over the whole batch of an update's metrics, among which its own is `loss.NAME`. Only this may change its
-    /// ``state``.
+    /// Follows each network's update, with the means over the whole batch of that network's metrics. So its own, `loss.NAME`, is in
+    /// only one of a step's calls. Only this may change its ``state``.
     func didUpdate(metrics: [String: Double])
 }
 
@@ -68,7 +69,7 @@ package struct LossInputs {
     package let seed: UInt64
     /// The classes and the numbers of a condition.
     package var labelCount = 0, numberCount = 0
-    /// Each is there if the configuration has a loss that reads it.
+    /// The first is there if the configuration `usesObservables`, the second with a `featureShare`.
     package var observables: RealObservables?, features: (any FrozenFeatures)?
 
     package init(_ configuration: DistillationConfiguration, seed: UInt64) {
