@@ -192,6 +192,9 @@ struct VerdictTests {
             advice(0.51, 0.9).isEmpty && advice(0.8, 0.6).contains("distil for longer")
                 && advice(0.8, 0.8).contains("--fresh"))
         #expect(advice(0.8, 1, .init(noun: .row, teacherIsGiven: true)).contains("teacher.sampler"))
+        let unsteady = Self.judgement(
+            student: Self.verdict(auc: 0.9), teacher: [1, 0.7, 0.9].map { Self.verdict(auc: $0) })
+        #expect(unsteady.advice(.init(noun: .row, teacherIsGiven: true))?.contains("better with 2 calls") == true)
         let (table, poor) = (Judgement.Circumstances(noun: .row, hasCategories: true), Self.verdict(auc: 0.86))
         let faulty = Self.judgement(student: poor, teacher: [poor.adding(differences: ["kind = muon is too low"])])
         #expect(

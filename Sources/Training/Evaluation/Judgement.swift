@@ -171,11 +171,19 @@ extension Judgement {
         if run.samplesAreGiven {
             return "Your samples of the teacher are no nearer to the data, so a better teacher would help most."
         }
+        if run.teacherIsGiven,
+            let better = comparison.first(where: { comparison[0].verdict.isWorse(than: $0.verdict) }),
+            comparison.last?.verdict.isWorse(than: better.verdict) == true
+        {
+            return
+                "The teacher does better with \(counted(better.networkCalls, "call")) than with all, so its errors add up. Train it longer, "
+                + "or begin again (--fresh) with fewer imitate.teacherSteps and evaluate.teacherHeunSteps."
+        }
         if run.teacherIsGiven {
             return
-                "The teacher is no nearer to the data, so a better teacher would help most. If it does better in your own code, set "
-                + "teacher.sampler (ancestral is DDPM's) and evaluate.teacherHeunSteps to match that, and check that it was "
-                + "trained on these data."
+                "The teacher is no nearer to the data, so a better teacher would help most. If it does better in your own code, begin "
+                + "again (--fresh) with a teacher.sampler (ancestral is DDPM's) and evaluate.teacherHeunSteps that match it, and check "
+                + "that it was trained on these data."
         }
         // A finding names a class as `kind = muon`.
         if run.hasCategories, teacher.differences.contains(where: { $0.contains(" = ") }) {

@@ -93,7 +93,8 @@ extension TeacherTrial {
         return Finding(
             isComplete ? .failed : .warning, name, "\(measured): \(text)",
             advice: isComplete
-                ? cure() ?? "train it longer, use the data.* keys of its training, or choose noise levels that it knows"
+                ? cure()
+                    ?? "train it longer, and give it data that are scaled as in its training; if it fails only at the highest sigma, lower distil.maxIndex"
                 : "its training is not over; check again when it is")
     }
 
