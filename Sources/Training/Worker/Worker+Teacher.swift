@@ -32,13 +32,14 @@ extension Worker {
         let (seed, settings) = (configuration.run.seed, configuration.distil)
         let batch = settings.batch / settings.microbatches
         // A few images at two levels are enough to notice a gross fault.
-        let (sigmas, fewest) = (teacher.denoiser.schedule.sigmas([400, 600]), 16)
+        let (sigmas, fewest) = (teacher.denoiser.schedule.sigmas([400, 600].map { min($0, settings.maxIndex) }), 16)
         let sample = try images.sample(mostValues: 1 << 20)
         let trial = TeacherTrial(teacher, sample, seed: seed, batch: batch, fewest: fewest)
-        guard trial.run(sigmas: sigmas).fault != nil else { return }
+        guard let fault = trial.run(sigmas: sigmas).fault else { return }
+        let place = if case .worse(let sigma, _) = fault { " at sigma \(NumberText.figure(Double(sigma)))" } else { "" }
         let other = teacher.otherPrediction(on: sample, sigmas: sigmas, seed: seed, batch: batch, fewest: fewest)
         try lead.notice(
-            "\(configuration.teacher.weights) is a bad teacher: "
+            "\(configuration.teacher.weights) is a bad teacher\(place): "
                 + (other.map { "\(configuration.advice(toName: $0)), and start again" }
                     ?? "a formula without a network removes noise from your data better; dmd2 doctor \(folder.path.pathForShell) says more")
         )

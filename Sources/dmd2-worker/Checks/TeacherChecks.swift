@@ -94,7 +94,7 @@ extension TeacherTrial {
             isComplete ? .failed : .warning, name, "\(measured): \(text)",
             advice: isComplete
                 ? cure()
-                    ?? "train it longer, and give it data that are scaled as in its training; if it fails only at the highest sigma, lower distil.maxIndex"
+                    ?? "train it longer, and give it data that are scaled as in its training; if it fails only at the highest sigma, you can also lower distil.maxIndex by a fifth"
                 : "its training is not over; check again when it is")
     }
 
