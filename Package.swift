@@ -119,7 +119,7 @@ let package = Package(
         // The method and the networks
         module("Communication", ["DMDTensors", "DMDKernels", "DMDCoordination", "CDMDOpenMPI"], hotSettings),
         module("Diffusion", ["DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
-        module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "CDMDXGBoost"], hotSettings),
+        module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "DMDCoordination", "CDMDXGBoost"], hotSettings),
         module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
         module(
             "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
@@ -246,7 +246,7 @@ let package = Package(
                 "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
                 "DMDTrainingTestSupport", logging,
             ]),
-        tests("Showers", ["DMDTraining", "DMDTensors", "DMDShowers", "DMDRuns", "DMDDatasets", "DMDArrays"]),
+        tests("Showers", ["DMDEvaluation", "DMDTensors", "DMDShowers", "DMDDatasets"]),
         tests(
             "Recipe",
             [
@@ -267,7 +267,7 @@ let package = Package(
             [
                 "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDApplications",
                 "DMDRecipe", "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets",
-                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
+                "DMDEvaluation", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
             ]),
         tests(
             "Integration",

@@ -4,7 +4,7 @@ import DMDDiffusion
 package import DMDEvaluation
 package import DMDFiles
 import DMDModels
-package import DMDRuns
+import DMDRuns
 import DMDTensors
 package import DMDTraining
 import DMDTransforms
@@ -12,46 +12,71 @@ import DMDTransforms
 /// Compares the examples of teacher and student with those of the data's files, whose conditions both get.
 package struct ArrayEvaluation {
     package let sets: HeldOutSets
-    /// A kind may add the opinions of its own judges.
-    package var verdict: Judgement?
-    private var result: ArrayResult
-    private let stage: EvaluationStage, judged: JudgedArrays, judging: Judging
+    /// A kind may add the opinions of its own judges to the verdicts, and its own figures to the result.
+    package let judged: JudgedSamples
+    package var result: EvaluationResult
+    private let stage: EvaluationStage, data: JudgedArrays
 
-    /// With `keepsRows`, the sets have all their examples. Collective.
+    /// With `keepsRows`, the sets have all their examples. Only rank 0 gets the figures of the result. Collective.
     package init(_ kind: any ArrayKind, _ stage: EvaluationStage, keepsRows: Bool = false) throws {
         let source = try kind.openOriginals()
-        let judged = try JudgedArrays(kind, source, student: stage.generators.student)
-        (self.stage, self.judged) = (stage, judged)
-        judging = try Judging(stage, judged, condition: judged.condition(of: Array(judged.indices.indices)))
-        sets = try HeldOutSets(judged, judging, stage, areNeededWhole: keepsRows || judged.fields.values.areColumns)
-        result = try kind.figures(of: sets, judged, source, stage)
-        let copies = try judging.copies()
-        (result.teacher.copies, result.student.copies) = (copies?.teacher, copies?.student)
-        verdict = try judging.judgement(copies: copies)
+        let data = try JudgedArrays(kind, source, student: stage.generators.student)
+        (self.stage, self.data, result) = (stage, data, stage.newResult())
+        judged = try JudgedSamples(stage, data, condition: data.condition(of: Array(data.indices.indices)))
+        sets = try HeldOutSets(data, judged, stage, areNeededWhole: keepsRows || data.fields.values.areColumns)
+        guard stage.isLead else { return }
+
+        try addDistances()
+        result.fields["examples"] = sets.count
+        result.note = [try kind.noteOnFigures(of: source), source is KeptArrays ? Self.noteOnKeptData : nil]
+            .compactMap(\.self).joined(separator: " ")
+        if let copies = judged.copies {
+            result.set("copies", copies)
+            if copies.teacher.areFound { result.remarks.append(copies.teacher.finding(on: "teacher")) }
+        }
+        if data.fields.values.areColumns {
+            func whole(_ set: HeldOutSets.Examples) -> [[Double]] { set.rows.map { $0.conditions + $0.values } }
+            let combinations = UnseenCombinations(
+                fields: data.fields.conditions + data.fields.values, reference: whole(sets.others),
+                heldOut: whole(sets.data))
+            judged.verdicts?.add(differences: sets.drawn.map { combinations.differences(of: whole($0)) })
+        }
     }
 
-    /// Rank 0 writes the report, and what `complete` makes of the result. `distributions` replace the histograms of the observables.
-    package func finish(
-        distributions: [ReportContents.Distribution] = [], _ complete: (ArrayResult) -> any EvaluationResult
-    ) throws {
+    private static let noteOnKeptData =
+        "The data's files are gone, or were read otherwise when the run began. So the real examples are those that the transform gives back from the prepared ones."
+
+    /// The Fréchet distances of the conditions and observables to those of the held-out examples.
+    private mutating func addDistances() throws {
+        let real = sets.data.features
+        func distance(_ set: HeldOutSets.Examples) throws -> Double? {
+            real.count < FrechetDistance.minimumSamples(featureCount: real.first?.count ?? 0)
+                ? nil : try FrechetDistance.standardised(real: real, samples: set.features)
+        }
+        let ofData = try distance(sets.others)
+        result.fields["frechet_distance_of_data"] = OrNull(wrappedValue: ofData)
+        result.add(
+            "Fréchet distance", field: "frechet_distance", try sets.drawn.map(distance), further: [.otherData: ofData],
+            text: NumberText.figure)
+    }
+
+    /// Rank 0 writes the result and the report. `distributions` replace the histograms of the observables.
+    package func finish(distributions: [ReportContents.Distribution] = []) throws {
         guard stage.isLead else { return }
-        var (result, verdict) = (result, verdict)
-        verdict?.join(teacher: &result.teacher.certificate, student: &result.student.certificate, count: sets.count)
-        result.verdict = verdict
-        let fields = judged.fields
-        let given = judged.observer.shape == nil && fields.conditions.areColumns ? fields.conditions : []
+        let fields = data.fields
+        let given = data.observer.shape == nil && fields.conditions.areColumns ? fields.conditions : []
         func shown(_ set: HeldOutSets.Examples) -> [[Double]] {
             set.rows.map { given.isEmpty ? $0.values : $0.values + $0.conditions }
         }
         let gallery = ArrayGallery(
-            shape: judged.observer.shape, fields: fields.values + given,
-            gapMarks: judged.transform.table?.gapMarks ?? [], data: shown(sets.data),
-            teacher: shown(sets.teacher), student: shown(sets.student), neighbours: judging.neighbours)
-        let hasCategories = judged.transform.table == nil && fields.values.count { $0.words != nil } > 1
-        try stage.finish(complete(result), verdict: verdict, hasCategories: hasCategories) { report in
+            shape: data.observer.shape, fields: fields.values + given,
+            gapMarks: data.transform.table?.gapMarks ?? [], data: shown(sets.data),
+            teacher: shown(sets.drawn.teacher), student: shown(sets.drawn.student), neighbours: judged.neighbours)
+        let hasCategories = data.transform.table == nil && fields.values.count { $0.words != nil } > 1
+        try stage.finish(result, judged: judged, hasCategories: hasCategories) { report in
             report.grids = try gallery.pictures(stage.samples)
             (report.scatters, report.rows, report.distributions) = (gallery.pairs, gallery.nearestRows, distributions)
-            report.curves += gallery.lines + (distributions.isEmpty ? sets.histograms(judged.observer.names) : [])
+            report.curves += gallery.lines + (distributions.isEmpty ? sets.histograms(data.observer.names) : [])
         }
     }
 }
@@ -69,73 +94,17 @@ extension ArrayKind {
 
     /// The conditions of all judged examples are in memory, and they can be maps.
     private func mostJudged(of examples: any ExampleSource) -> Int {
-        min(examples.count, max(Trial.fewestExamples, (1 << 25) / max(1, configuration.network.numberCount)))
+        min(examples.count, max(TwoSampleTest.fewestExamples, (1 << 25) / max(1, configuration.network.numberCount)))
     }
 
-    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
-        try JudgingPlan(
+    package func verdictCost(of examples: any ExampleSource) throws -> VerdictCost? {
+        try VerdictCost(
             configuration, shape: judgedShape(of: examples),
             width: max(examples.elementCount, judgedObservables(of: examples).names.count),
             mostExamples: mostJudged(of: examples))
     }
 
-    package func evaluate(_ stage: EvaluationStage) throws { try ArrayEvaluation(self, stage).finish { $0 } }
-
-    /// The figures of the observables. Collective.
-    fileprivate func figures(
-        of sets: HeldOutSets, _ judged: JudgedArrays, _ source: any ExampleSource, _ stage: EvaluationStage
-    ) throws -> ArrayResult {
-        let (count, seed, needs) = (sets.count, configuration.run.seed, needs(try judgedObservables(of: source)))
-        let (observer, columns) = (judged.observer, judged.fields)
-        lazy var realExamples =
-            count < needs.classifier
-            ? nil
-            : RealExamples(
-                data: sets.data.observed, others: sets.others.observed, names: observer.names,
-                conditionNames: observer.firstCondition.map { [$0.unit.name] } ?? [],
-                conditionWords: observer.firstCondition?.words, seed: seed)
-        func distance(_ set: HeldOutSets.Examples) throws -> Double? {
-            count < needs.distance ? nil : try set.observed.frechetDistance(to: sets.data.observed)
-        }
-        func whole(_ set: HeldOutSets.Examples) -> [[Double]] { set.rows.map { $0.conditions + $0.values } }
-        lazy var combinations =
-            columns.values.areColumns
-            ? UnseenCombinations(
-                fields: columns.conditions + columns.values, reference: whole(sets.others), heldOut: whole(sets.data))
-            : nil
-        func measure(_ set: HeldOutSets.Examples, networkCalls: Int) throws -> ArrayResult.Generator {
-            .init(
-                networkCalls: networkCalls, frechetDistance: try distance(set),
-                certificate: realExamples?.certificate(of: set.observed).adding(
-                    combinations?.differences(of: whole(set)) ?? []))
-        }
-        let (ranks, generators) = (stage.ranks, stage.generators)
-        let tests = (
-            teacher: try ranks.test(0) {
-                try measure(
-                    sets.teacher, networkCalls: judged.givenSamples == nil ? generators.teacherSampler.networkCalls : 0)
-            },
-            student: try ranks.test(1) {
-                try measure(sets.student, networkCalls: generators.studentSampler.networkCalls)
-            },
-            others: try ranks.test(2) { try distance(sets.others) },
-            both: ranks.test(3) {
-                count < needs.classifier
-                    ? nil
-                    : TwoSampleClassifier.separability(
-                        sets.teacher.observed.rows, sets.student.observed.rows, seed: seed)
-            }
-        )
-        return try ArrayResult(
-            teacher: tests.teacher.get(), student: tests.student.get(), frechetDistanceOfData: tests.others.get(),
-            studentAgainstTeacher: tests.both.get(), examples: count, seed: seed,
-            note: [noteOnFigures(of: source), source is KeptArrays ? Self.noteOnKeptData : nil].compactMap(\.self)
-                .joined(separator: " "))
-    }
-
-    private static var noteOnKeptData: String {
-        "The data's files are gone, or were read otherwise when the run began. So the real examples are those that the transform gives back from the prepared ones."
-    }
+    package func evaluate(_ stage: EvaluationStage) throws { try ArrayEvaluation(self, stage).finish() }
 
     private func valueFields(of arrays: any ExampleSource) throws -> [Field] {
         try arrays.arrayData?.valueFields ?? fields(of: savedTransform()).values
@@ -151,25 +120,16 @@ extension ArrayKind {
         return try shape.gridSizes.isEmpty || valueFields(of: arrays).areColumns ? nil : shape
     }
 
-    /// The fewest held-out examples for the Fréchet distance, and for a classifier that judges.
-    private func needs(_ observables: any ArrayObservables) -> (distance: Int, classifier: Int) {
-        let featureCount = observables.names.count + givenNumberCount
-        return (FrechetDistance.minimumSamples(featureCount: featureCount), TwoSampleClassifier.fewestExamples)
-    }
-
-    /// Says which figures the evaluation leaves out, because there are too few examples.
+    /// Says so if the evaluation leaves out the Fréchet distance, because there are too few examples.
     func noteOnFigures(of arrays: any ExampleSource) throws -> String? {
-        let (observables, count) = (try judgedObservables(of: arrays), arrays.count)
-        let heldOut = split(count: count).heldOut.count
-        let (used, needs) = (min(configuration.evaluate.images, heldOut), needs(observables))
-        let missing = [("the Fréchet distance", needs.distance), ("the comparison by a classifier", needs.classifier)]
-            .filter { used < $0.1 }.map { "\($0.0) needs \(NumberText.count($0.1)) examples" }
-        guard !missing.isEmpty else { return nil }
-        let cure =
-            heldOut < max(needs.distance, needs.classifier)
-            ? "it gets one in five of the data" : "evaluate.images allows no more"
-        return "The evaluation has \(counted(used, "example")), because \(cure). It leaves figures out: "
-            + missing.joined(separator: ", and ") + "."
+        let featureCount = try judgedObservables(of: arrays).names.count + givenNumberCount
+        let heldOut = split(count: arrays.count).heldOut.count
+        let used = min(configuration.evaluate.images, heldOut)
+        let needed = FrechetDistance.minimumSamples(featureCount: featureCount)
+        guard used < needed else { return nil }
+        let cause = heldOut < needed ? "it gets one in five of the data" : "evaluate.images allows no more"
+        return "The evaluation has \(counted(used, "example")), because \(cause). It leaves a figure out: "
+            + "the Fréchet distance needs \(NumberText.count(needed)) examples."
     }
 }
 
@@ -180,76 +140,57 @@ extension [Field] {
 
 /// The held-out examples, the samples for their conditions, and as many training examples.
 package struct HeldOutSets {
-    /// `rows` may be only the first, for the report.
-    package typealias Examples = (observed: ObservedExamples, rows: [ArrayData.Row])
+    /// The features of an example are its observables, and then its conditions. `rows` may be only the first, for the report.
+    package typealias Examples = (features: [[Float]], rows: [ArrayData.Row])
 
     package let count: Int
-    package let data: Examples, others: Examples, teacher: Examples, student: Examples
+    package let data: Examples, others: Examples, drawn: TeacherAndStudent<Examples>
 
     /// Collective.
-    init(_ judged: JudgedArrays, _ judging: Judging, _ stage: EvaluationStage, areNeededWhole: Bool) throws {
-        let (places, width) = (judged.certifyingPlaces, stage.images.source.elementCount)
+    init(_ arrays: JudgedArrays, _ judged: JudgedSamples, _ stage: EvaluationStage, areNeededWhole: Bool) throws {
+        let (places, width, observer) = (arrays.testingPlaces, stage.examples.source.elementCount, arrays.observer)
         let kept = areNeededWhole ? places.count : min(places.count, max(3, (1 << 20) / width))
-        let conditions = places.map { judged.conditions[$0] }
+        let (encoded, observableCount) = (places.map { observer.encoded(arrays.conditions[$0]) }, observer.names.count)
         func examples(_ evidence: [Evidence], _ values: [[Double]]) -> Examples {
             (
-                judged.observer.observed(places.map { evidence[$0].observables }, conditions: conditions),
-                zip(values, conditions).map { ($0, $1) }
+                zip(places, encoded).map { evidence[$0].observables.prefix(observableCount) + $1 },
+                zip(values, places).map { ($0, arrays.conditions[$1]) }
             )
         }
         func decoded(_ numbers: [Float], byStudent: Bool) throws -> [[Double]] {
-            try judged.values(of: Tensor(numbers, Shape(kept, width)), byStudent: byStudent, 0..<kept, among: places)
+            try arrays.values(of: Tensor(numbers, Shape(kept, width)), byStudent: byStudent, 0..<kept, among: places)
         }
-        let drawn = try stage.rows(of: judging.drawings, count: kept, width: width)
+        let numbers = try stage.rows(of: judged.drawings, count: kept, width: width)
         count = places.count
-        data = examples(judging.real, try judged.values(ofExamples: Array(judged.indices[..<kept])))
-        teacher = examples(judging.teacher, try decoded(drawn.teacher, byStudent: false))
-        student = examples(judging.student, try decoded(drawn.student, byStudent: true))
+        data = examples(judged.real, try arrays.values(ofExamples: Array(arrays.indices[..<kept])))
+        drawn = .init(
+            teacher: examples(judged.drawn.teacher, try decoded(numbers.teacher, byStudent: false)),
+            student: examples(judged.drawn.student, try decoded(numbers.student, byStudent: true)))
 
-        let learnt = judged.originals.searched.spread(count: places.count)
-        var (observables, given, rows): ([[Float]], [[Double]], [ArrayData.Row]) = ([], [], [])
+        let learnt = arrays.originals.searched.spread(count: places.count)
+        var others: Examples = ([], [])
         for batch in learnt.indices.batches(ofRowsOf: width) {
-            let own = try judged.rows(Array(learnt[batch]))
-            observables += try zip(own, batch).map {
-                try judged.observer.observables(of: $0, number: $1, of: "the data")
+            let rows = try arrays.rows(Array(learnt[batch]))
+            others.features += try zip(rows, batch).map {
+                try observer.observables(of: $0, number: $1, of: "the data") + observer.encoded($0.conditions)
             }
-            given += own.map(\.conditions)
-            if areNeededWhole { rows += own }
+            if areNeededWhole { others.rows += rows }
         }
-        others = (judged.observer.observed(observables, conditions: given), rows)
+        self.others = others
     }
 
-    /// Those of the first 100 observables.
+    /// Those of the first 100 observables. Each shows the range of the data but for a hundredth at each end.
     func histograms(_ names: [String]) -> [ReportContents.Curve] {
         names.prefix(100).enumerated().map { index, name in
-            histogram(
-                name,
-                [("data", data), ("teacher", teacher), ("student", student)].map {
-                    ($0, $1.observed.observables.map { $0[index] })
-                })
+            let sorted = data.features.map { Double($0[index]) }.sorted()
+            let (low, high) = (sorted[count / 100], sorted[count - 1 - count / 100])
+            let width = (high - low) / 40
+            let edges = (0..<40).map { low + Double($0) * width } + [high]
+            let series = [("data", data), ("teacher", drawn.teacher), ("student", drawn.student)].map { name, set in
+                let counts = Histogram(set.features.map { $0[index] }, edges: edges).counts
+                return (name, zip(edges, counts).map { (x: $0 + width / 2, y: Double($1) / Double(count)) })
+            }
+            return .init(title: name, subject: .data, horizontal: name, series: series)
         }
     }
-}
-
-/// A plot for the report: how a number is distributed in several sets.
-///
-/// The first set decides the range of the plot: it leaves out a hundredth of this set's values at each end.
-private func histogram(_ title: String, _ sets: [(name: String, values: [Float])]) -> ReportContents.Curve {
-    let binCount = 40
-    let sorted = sets[0].values.sorted()
-    let (low, high) = (sorted[sorted.count / 100], sorted[sorted.count - 1 - sorted.count / 100])
-    let width = max(high - low, .leastNormalMagnitude) / Float(binCount)
-    return ReportContents.Curve(
-        title: title, subject: .data, horizontal: title,
-        series: sets.map { name, values in
-            var counts = [Int](repeating: 0, count: binCount)
-            for value in values where value >= low && value <= high {
-                counts[Int(min(Float(binCount - 1), (value - low) / width))] += 1
-            }
-            return .init(
-                name: name,
-                points: counts.enumerated().map { bin, count in
-                    (x: Double(low + (Float(bin) + 0.5) * width), y: Double(count) / Double(values.count))
-                })
-        })
 }

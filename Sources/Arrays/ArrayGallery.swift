@@ -2,7 +2,6 @@ import DMDDatasets
 import DMDEvaluation
 import DMDFiles
 import DMDModels
-import DMDRuns
 import DMDTraining
 import Foundation
 
@@ -41,7 +40,7 @@ struct ArrayGallery {
                 .init(
                     title: "\(title), \(unit.name)", subject: isReal ? .realExamples : .examples, horizontal: "place",
                     series: examples.map { name, values in
-                        .init(name: name, points: places.enumerated().map { (Double($0), Double(unit(values[$1]))) })
+                        (name: name, points: places.enumerated().map { (Double($0), Double(unit(values[$1]))) })
                     })
             }
             return sets.map { plot($0, $1.spread(atMost: 5).enumerated().map { ("\($0 + 1)", $1) }, isReal: $2) }
@@ -67,7 +66,7 @@ struct ArrayGallery {
     }
 
     /// Some rows of the student, each above its nearest training row.
-    var nearestRows: EvaluationSummary.Section? {
+    var nearestRows: EvaluationResult.Section? {
         guard shape == nil, !neighbours.isEmpty else { return nil }
         let columns = fields.columns.prefix(min(30, neighbours[0].sample.count))
         func cells(_ row: [Double]) -> [String] {

@@ -243,21 +243,15 @@ extension ArrayKind {
         configuration.network.conditionArrays.map { ConditionSummary($0).count } ?? configuration.network.numberCount
     }
 
-    package func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)? {
-        let all = try preparedExamples()
-        return all.only(members(of: all.count, heldOut: true))
-    }
-
     /// One example in five is held out: no network learns it, and the evaluation compares with it. All runs have the same
     /// split, because the teacher may come from another run.
     package func split(count: Int) -> HeldOutSplit { HeldOutSplit(count: count, seed: 1) }
 
-    /// One side of that split.
-    func members(of count: Int, heldOut: Bool) -> Subset {
+    /// The training examples of that split.
+    func trainingMembers(of count: Int) -> Subset {
         Subset(
-            bitmap: RunCache(configuration).bytes("split of \(count), held out: \(heldOut)") {
-                let split = split(count: count)
-                return Subset.bitmap(of: heldOut ? split.heldOut : split.training, below: count)
+            bitmap: RunCache(configuration).bytes("split of \(count), held out: false") {
+                Subset.bitmap(of: split(count: count).training, below: count)
             })
     }
 }

@@ -41,7 +41,7 @@ extension ArrayKind {
             let part = Preparation.Part(files: kept.prepared.files) { _, _ in
                 throw kept.absence
             }
-            return Preparation([part]) { kept.prepared.only(members(of: kept.count, heldOut: false)) }
+            return Preparation([part]) { kept.prepared.only(trainingMembers(of: kept.count)) }
         }
         guard let arrays = source.arrayData else { preconditionFailure("ArrayKind: \(source)") }
         if let kept = try keptTransform(for: arrays) {
@@ -80,7 +80,7 @@ extension ArrayKind {
             return .init(rows)
         }
         return Preparation([part], notes: notes, begin: begin) {
-            prepared.only(members(of: arrays.count, heldOut: false))
+            prepared.only(trainingMembers(of: arrays.count))
         }
     }
 

@@ -21,10 +21,10 @@ struct GivenSamples {
                 source: "teacher.samples",
                 problem: "a sample has the sizes \(arrays.sizes), but an example \(source.shape.sizes)")
         }
-        guard arrays.count >= Trial.fewestExamples else {
+        guard arrays.count >= TwoSampleTest.fewestExamples else {
             throw DatasetError.unusable(
                 source: "teacher.samples",
-                problem: "it has \(counted(arrays.count, "sample")); draw at least \(Trial.fewestExamples)")
+                problem: "it has \(counted(arrays.count, "sample")); draw at least \(TwoSampleTest.fewestExamples)")
         }
         var waiting: [[Float]: [Int]] = [:]
         try arrays.forEachRow(0..<arrays.count) { waiting[$1.conditions.map(Float.init), default: []].append($0) }
@@ -38,11 +38,11 @@ struct GivenSamples {
                 partners[index] = waiting[row.conditions.map(Float.init)]?.popLast()
             }
         }
-        guard partners.count >= Trial.fewestExamples, split.heldOut.contains(where: hasPartner) else {
+        guard partners.count >= TwoSampleTest.fewestExamples, split.heldOut.contains(where: hasPartner) else {
             throw DatasetError.unusable(
                 source: "teacher.samples",
                 problem:
-                    "\(partners.count) of the samples have the conditions of an example; draw at least \(Trial.fewestExamples) for conditions from the data"
+                    "\(partners.count) of the samples have the conditions of an example; draw at least \(TwoSampleTest.fewestExamples) for conditions from the data"
             )
         }
     }
@@ -52,7 +52,7 @@ struct GivenSamples {
     /// Says so if the samples seem to be on another scale than the data, as pictures from 0 to 1 beside those from -1 to 1.
     func doubt(beside data: ArrayData) throws -> String? {
         let examples = Array(
-            partners.keys.sorted().prefix(max(Trial.fewestExamples, (1 << 20) / arrays.sizes.reduce(1, *))))
+            partners.keys.sorted().prefix(max(TwoSampleTest.fewestExamples, (1 << 20) / arrays.sizes.reduce(1, *))))
         let (real, drawn) = (try data.rows(examples), try arrays.rows(examples.compactMap { partners[$0] }))
         let (own, theirs) = (Self.scale(of: real, data.entryMask), Self.scale(of: drawn, data.entryMask))
         let (smaller, larger) = (min(own.deviation, theirs.deviation), max(own.deviation, theirs.deviation))

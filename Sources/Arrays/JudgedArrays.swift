@@ -12,8 +12,8 @@ import DMDTransforms
 /// The examples of the data's files before the judges. Held-out ones come first, and only these test the judges. Cells of a
 /// detector are in its order.
 struct JudgedArrays: JudgedData {
-    let examiner: Examiner
-    let indices: [Int], certifyingPlaces: [Int]
+    let reader: EvidenceReader
+    let indices: [Int], testingPlaces: [Int]
     let originals: (searched: [Int], others: [Int])
     /// Those of each place, in the units of the data.
     let conditions: [[Double]]
@@ -37,7 +37,7 @@ struct JudgedArrays: JudgedData {
         let heldOut = usable[0].spread(atMost: count)
         indices = heldOut + usable[1].spread(count: min(usable[1].count, count - heldOut.count))
         givenSamples = try given?.samples(for: indices)
-        (certifyingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
+        (testingPlaces, originals) = (Array(heldOut.indices), (split.training, split.heldOut))
         conditions = try prepared.conditions(indices)
         (self.kind, self.source, self.prepared) = (kind, source, prepared)
         studentTransform = try kind.calibrated(prepared.transform, for: student, keeps: true)
@@ -48,8 +48,9 @@ struct JudgedArrays: JudgedData {
         }
         let observer = try ArrayObserver(kind, source, prepared.transform, sample: sample)
         self.observer = observer
-        examiner = try Examiner(
+        reader = try .withResNet(
             names: observer.names, shape: observer.shape,
+            grouping: observer.firstCondition.map { Grouping(name: $0.unit.name, words: $0.words) },
             sample: zip(sample, some).map { try observer.example($0, number: $1, of: "the data") })
         fields = kind.fields(of: prepared.transform)
         masked = zip(fields.values, fields.values.ranges).flatMap { field, places in
@@ -74,13 +75,13 @@ struct JudgedArrays: JudgedData {
             .map { masked.reduce(into: transform.judged($0)) { $0[$1.place] = $1.value } }
     }
 
-    func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example {
+    func example(_ values: [Double], at place: Int, of origin: String) throws -> EvidenceReader.Example {
         try observer.example((values, conditions[place]), number: place, of: origin)
     }
 
     /// A right sample for the numbers of a training example, such as its coarse map, lies next to it without being a copy.
     var searchableCount: Int {
-        fields.conditions.allSatisfy { $0.words != nil } ? indices.count : certifyingPlaces.count
+        fields.conditions.allSatisfy { $0.words != nil } ? indices.count : testingPlaces.count
     }
 
     /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
@@ -90,11 +91,11 @@ struct JudgedArrays: JudgedData {
     func searchedNumbers(of samples: Tensor, byStudent: Bool) throws -> Tensor {
         let places = 0..<samples.shape[0]
         return searchesValues
-            ? examiner.points(try values(of: samples, byStudent: byStudent, places, among: Array(places))) : samples
+            ? reader.points(try values(of: samples, byStudent: byStudent, places, among: Array(places))) : samples
     }
 
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
-        if searchesValues { return examiner.points(try values(ofExamples: indices)) }
+        if searchesValues { return reader.points(try values(ofExamples: indices)) }
         return Tensor(
             try prepared.rows(indices, places: transform.networkPlaces), Shape(indices.count, prepared.elementCount))
     }
@@ -148,22 +149,16 @@ struct ArrayObserver {
             cure: "take another unit for the data")
     }
 
-    func example(_ row: ArrayData.Row, number: Int, of origin: String) throws(NotFinite) -> Examiner.Example {
+    func example(_ row: ArrayData.Row, number: Int, of origin: String) throws(NotFinite) -> EvidenceReader.Example {
         let own = further.map { $1(row.values[$0]) } + observables.statistics(row)
         return .init(
             values: row.values, observables: try observables(of: row, number: number, of: origin),
-            statistics: encoded(row.conditions).spread(atMost: 500) + own)
+            statistics: encoded(row.conditions).spread(atMost: 500) + own,
+            group: firstCondition?.unit(row.conditions[0]) ?? 0)
     }
 
-    /// What a certificate compares. Each list of `observables` may go on with others.
-    func observed(_ observables: [[Float]], conditions: [[Double]]) -> ObservedExamples {
-        ObservedExamples(
-            observables: observables.map { Array($0.prefix(units.count)) },
-            conditions: conditions.map { row in firstCondition.map { [$0.unit(row[0])] } ?? [] },
-            encodedConditions: conditions.map(encoded))
-    }
-
-    private func encoded(_ conditions: [Double]) -> [Float] {
+    /// The conditions in the form that a network reads.
+    func encoded(_ conditions: [Double]) -> [Float] {
         let numbers = transform.encoded(conditions: conditions)
         return summary?(numbers) ?? numbers
     }

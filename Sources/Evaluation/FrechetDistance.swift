@@ -1,6 +1,7 @@
+import DMDFiles
 import DMDKernels
 
-/// The Fréchet distance between two sets of images, each seen as a Gaussian in feature space.
+/// The Fréchet distance between two sets of examples, each seen as a Gaussian in feature space.
 ///
 /// Formula: |m₁ - m₂|² + tr(C₁ + C₂ - 2 (C₁ C₂)^½), Heusel et al. 2017, equation 6.
 /// Unlike there, the features come from our classifier and not from Inception. So only values of the same classifier
@@ -9,6 +10,33 @@ import DMDKernels
 package enum FrechetDistance {
     /// The fewest vectors of `featureCount` features that give a covariance of full rank.
     package static func minimumSamples(featureCount: Int) -> Int { featureCount + 1 }
+
+    /// Why a distance of pictures is left out; nil if there is one. `drawn` is how many a generator draws, as the key `key` says.
+    package static func omission(_ name: String, featureCount: Int, real: Int, drawn: Int, key: String) -> String? {
+        let fewest = minimumSamples(featureCount: featureCount)
+        guard min(real, drawn) < fewest else { return nil }
+        return "\(name) left out: it needs \(NumberText.count(fewest)) images in the data and in \(key); there are "
+            + "\(NumberText.count(real)) and \(NumberText.count(drawn))"
+    }
+
+    /// The distance between two sets of rows, after `scaled` has changed each number, given its column.
+    package static func between(
+        real: [[Float]], samples: [[Float]], scaled: (Float, _ column: Int) -> Float
+    ) throws(EvaluationError) -> Double {
+        let sets = [real, samples].map { rows in
+            FeatureStatistics(rows.flatMap { zip($0, 0...).map(scaled) }, featureCount: real[0].count)
+        }
+        return try between(sets[0], sets[1])
+    }
+
+    /// The same in standard deviations of the real rows. Columns that do not vary there, apart from rounding, do not count.
+    package static func standardised(real: [[Float]], samples: [[Float]]) throws(EvaluationError) -> Double {
+        let moments = real[0].indices.map { column in real.map { $0[column] }.moments }
+        return try between(real: real, samples: samples) { value, column in
+            let (mean, deviation) = moments[column]
+            return deviation > 1e-6 * abs(mean) ? Float((Double(value) - mean) / deviation) : 0
+        }
+    }
 
     /// The distance between two sets, in squared units of the features; 0 for equal sets.
     ///

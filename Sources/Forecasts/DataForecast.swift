@@ -18,7 +18,7 @@ package struct DataForecast: Sendable {
     /// The kind's own tests: the seconds of one rank for an example, and how many examples they need and can have.
     package var comparison = (seconds: 0.0, fewest: 0, most: 0)
     /// Nil if these data get no verdict.
-    package var judging: JudgingPlan? { bytes.judging }
+    package var verdictCost: VerdictCost? { bytes.verdictCost }
     /// Seconds in which one process prepares all data. 0 if the run needs no preparation.
     package var preparationSeconds = 0.0
 

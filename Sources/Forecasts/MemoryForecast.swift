@@ -100,7 +100,7 @@ package struct MemoryForecast: Sendable {
         // Every rank holds all pairs, in float32.
         let pairs = settings.regressionWeight > 0 ? settings.pairs * settings.studentSigmas.count : 0
         preparingBytes = dataBytes.preparing
-        verdictBytes = dataBytes.judging?.bytes(images: configuration.evaluate.images, ranks: ranks) ?? 0
+        verdictBytes = dataBytes.verdictCost?.bytes(images: configuration.evaluate.images, ranks: ranks) ?? 0
         self.dataBytes = dataBytes.kept + 4 * pairs * denoiser.shape(1).count
     }
 }

@@ -60,7 +60,7 @@ package struct Pace: Sendable {
     package func evaluationSeconds(examples: Int, _ run: RunConfiguration) -> Double {
         let generators = [Double(run.teacherSampler.networkCalls) * call, studentSeconds(run)]
         let drawing = shared(examples, run) * generators.reduce(2 * judgement, +) + shared(data.count, run) * judgement
-        let verdict = data.judging.map {
+        let verdict = data.verdictCost.map {
             $0.seconds(images: examples, ranks: ranks) + shared($0.furtherCalls(images: examples), run) * call
         }
         // Up to three ranks share the kind's own tests.

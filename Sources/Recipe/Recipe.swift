@@ -220,7 +220,7 @@ package struct Recipe {
             )
         }
         return Sizes.steps(in: Double(spareBytes(run))) {
-            Double(dataBytes.judging?.bytes(images: $0, ranks: run.launch.ranks) ?? 0)
+            Double(dataBytes.verdictCost?.bytes(images: $0, ranks: run.launch.ranks) ?? 0)
         }
     }
 

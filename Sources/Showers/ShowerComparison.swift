@@ -2,7 +2,6 @@ package import DMDCoordination
 import DMDDatasets
 import DMDEvaluation
 import DMDFiles
-import DMDRuns
 import Glibc
 
 /// The CaloChallenge's figures of some showers against held-out ones: `calochallenge` in `evaluation.json`.
@@ -19,11 +18,13 @@ package struct ChallengeFigures: Codable, Sendable, Equatable {
         case fpd, kpd, separations
     }
 
-    static let titles = ["AUC, cells", "AUC, features", "FPD x 10³", "KPD x 10³"]
-
-    var cells: [String] {
-        [aucOfCells, aucOfFeatures].map(NumberText.share)
-            + [fpd, kpd].map { $0.map { NumberText.figure(1000 * $0) } ?? "–" }
+    /// The titles of the columns, and the texts.
+    var cells: [(title: String, text: String)] {
+        [
+            ("AUC, cells", NumberText.share(aucOfCells)), ("AUC, features", NumberText.share(aucOfFeatures)),
+            ("FPD x 10³", fpd.map { NumberText.figure(1000 * $0) } ?? "–"),
+            ("KPD x 10³", NumberText.figure(1000 * kpd)),
+        ]
     }
 }
 
@@ -195,7 +196,7 @@ struct ShowerComparison {
 
     func strictFigures(of showers: Showers) -> StrictFigures {
         func auc(_ real: [[Float]], _ other: [[Float]]) -> Double {
-            TwoSampleClassifier.separability(real, other, seed: seed, mostSteps: real.count).auc
+            NetworkJudge.auc(real: real, samples: other, seed: seed)
         }
         let (sorted, distinct) = (data.energies.sorted(), Set(data.energies).sorted())
         let ranges =

@@ -33,57 +33,39 @@ extension ShowerKind {
 
     /// Adds the challenge's histograms to the evaluation of arrays, and its figures if there are enough showers.
     package func evaluate(_ stage: EvaluationStage) throws {
-        guard let calorimeter = try openCalorimeter() else { return try ArrayEvaluation(self, stage).finish { $0 } }
+        guard let calorimeter = try openCalorimeter() else { return try ArrayEvaluation(self, stage).finish() }
         var evaluation = try ArrayEvaluation(self, stage, keepsRows: true)
         let sets = evaluation.sets
         // A rank describes only the showers that its own tests need.
         lazy var comparison = ShowerComparison(calorimeter, data: sets.data.rows, seed: configuration.run.seed)
-        lazy var teacher = comparison.showers(sets.teacher.rows)
-        lazy var student = comparison.showers(sets.student.rows)
+        lazy var teacher = comparison.showers(sets.drawn.teacher.rows)
+        lazy var student = comparison.showers(sets.drawn.student.rows)
         lazy var others = comparison.showers(sets.others.rows)
-        let compared = sets.count < fewestCompared ? [] : [{ teacher }, { others }, { student }]
-        // The challenge's classifiers of one set take as long as the strict judges of all.
-        let tests = (
-            challenge: try compared.enumerated().map { turn, set in
-                try stage.ranks.test(turn) { try comparison.figures(of: set()) }
-            },
-            strict: compared.map { set in stage.ranks.test(3) { comparison.strictFigures(of: set()) } }
-        )
-        let (challenge, strict) = (try tests.challenge.map { try $0.get() }, try tests.strict.map { try $0.get() })
+        let compared = sets.count < fewestCompared ? [] : [{ student }, { teacher }, { others }]
+        let challenge = try stage.ranks.map(compared) { try comparison.figures(of: $0()) }
+        let strict = try stage.ranks.map(compared) { comparison.strictFigures(of: $0()) }
         guard stage.isLead else { return }
 
-        for (set, figures) in zip([\Judgement.teacher, \.otherData, \.student], strict) {
-            guard let before = evaluation.verdict?[keyPath: set] else { continue }
-            evaluation.verdict?[keyPath: set] = before.adding(figures.opinions(count: sets.count))
+        for (set, figures) in zip([\RunVerdicts.student, \.teacher, \.otherData], strict) {
+            guard let before = evaluation.judged.verdicts?[keyPath: set] else { continue }
+            evaluation.judged.verdicts?[keyPath: set] = before.adding(figures.opinions(count: sets.count))
         }
-        try evaluation.finish(distributions: comparison.plots([("student", student), ("teacher", teacher)])) {
-            if compared.isEmpty { return $0 }
-            return ShowerResult(arrays: $0, challenge: challenge, strict: strict)
-        }
+        if !compared.isEmpty { evaluation.result.add(challenge, strict) }
+        try evaluation.finish(distributions: comparison.plots([("student", student), ("teacher", teacher)]))
     }
 }
 
-/// The content of `evaluation.json`: that of arrays, with `calochallenge` and `strict_judges`.
-struct ShowerResult: EvaluationResult {
-    let arrays: ArrayResult
-    /// Both have the figures of the ``sets``, in that order.
-    let challenge: [ChallengeFigures], strict: [StrictFigures]
-
-    private static let sets = ["teacher", "other data", "student"]
-
-    func encode(to encoder: any Encoder) throws {
-        let keys = Self.sets.map { $0.replacing(" ", with: "_") }
-        try arrays.encode(to: encoder)
-        try ["calochallenge": Dictionary(uniqueKeysWithValues: zip(keys, challenge))].encode(to: encoder)
-        try ["strict_judges": Dictionary(uniqueKeysWithValues: zip(keys, strict))].encode(to: encoder)
-    }
-
-    var summary: EvaluationSummary {
-        var summary = arrays.summary
-        summary.table = summary.table.map { row in
-            row + (Self.sets.firstIndex(of: row[0]).map { challenge[$0].cells } ?? ChallengeFigures.titles)
+extension EvaluationResult {
+    /// Adds `calochallenge` and `strict_judges`. Both have the figures of student, teacher and other data, in that order.
+    mutating func add(_ challenge: [ChallengeFigures], _ strict: [StrictFigures]) {
+        let rows: [Row] = [.student, .teacher, .otherData]
+        for (index, key) in ["student", "teacher", "other_data"].enumerated() {
+            fields["calochallenge." + key] = challenge[index]
+            fields["strict_judges." + key] = strict[index]
         }
-        summary.remarks = StrictFigures.lines([2, 0, 1].map { (Self.sets[$0], strict[$0]) }) + summary.remarks
-        return summary
+        for (column, cell) in challenge[0].cells.enumerated() {
+            addColumn(cell.title, Dictionary(uniqueKeysWithValues: zip(rows, challenge.map { $0.cells[column].text })))
+        }
+        remarks = StrictFigures.lines(zip(rows, strict).map { ($0.rawValue, $1) }) + remarks
     }
 }

@@ -27,7 +27,7 @@ package protocol DataKind: Sendable {
     /// What messages call an example.
     var noun: ExampleNoun { get }
 
-    /// True if a classifier learns the labels in a stage of its own, and then judges the images.
+    /// True if a classifier learns the labels in a stage of its own, and then measures the pictures.
     var hasClassifier: Bool { get }
 
     /// Opens the examples, and checks that they suit the run. It reads no more of them than it must.
@@ -76,9 +76,6 @@ package protocol DataKind: Sendable {
     /// Up to `count` of the `examples` that ``open()`` returned, spread over all, in the networks' numbers. It writes nothing.
     func sample(of examples: any ExampleSource, count: Int) throws -> DataSample
 
-    /// The examples that no network learns, beside those that they do. By default there are none.
-    func heldOut(beside examples: any ExampleSource) throws -> (any ExampleSource)?
-
     /// The samples that show a run's progress; nil if people could not read them.
     func sampleSheet(of examples: any ExampleSource) throws -> SampleSheet?
 
@@ -99,7 +96,7 @@ package protocol DataKind: Sendable {
     var fewestCompared: Int { get }
 
     /// The work of the verdict on the `examples` that ``open()`` returned; nil if this kind has none.
-    func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan?
+    func verdictCost(of examples: any ExampleSource) throws -> VerdictCost?
 
     /// Compares student and teacher. Collective.
     func evaluate(_ stage: EvaluationStage) throws
@@ -134,7 +131,6 @@ extension DataKind {
         let pixels = (0..<examples.count).spread(atMost: count).compactMap { try? examples.examples([$0]).pixels }
         return (pixels, observables(of: examples, sample: []), nil)
     }
-    package func heldOut(beside examples: any ExampleSource) -> (any ExampleSource)? { nil }
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {
         ShapeObservables(
             configuration.network, decoding: valuesAreBounded ? ShapeObservables.clipping : nil, sample: sample)
@@ -143,7 +139,7 @@ extension DataKind {
     package func sampleSheet(of examples: any ExampleSource) -> SampleSheet? { nil }
     package func evaluatedCount(of examples: any ExampleSource) -> Int { configuration.evaluate.images }
 
-    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? { nil }
+    package func verdictCost(of examples: any ExampleSource) throws -> VerdictCost? { nil }
     package func comparisonSeconds(count: Int) throws -> Double { 0 }
     package var fewestCompared: Int { 0 }
     package func pictures(of images: Tensor) -> Tensor { images }

@@ -41,9 +41,8 @@ func crossEntropyValues() {
 func classifierShapes(side: Int) {
     let classifier = ImageClassifier(resolution: side, imageChannels: 1, classes: 3)
     let weights = NetworkWeights(classifier.layout, seed: 1)
-    let (features, logits) = classifier.describe(stripes([0, 1, 2, 0, 1], side: side, step: 0), weights)
-    #expect(features.count == 5 * ImageClassifier.featureCount)
-    #expect(logits.count == 5 * 3)
+    let rows = classifier.describe(stripes([0, 1, 2, 0, 1], side: side, step: 0), weights)
+    #expect(rows.map(\.count) == [Int](repeating: ImageClassifier.featureCount + 3, count: 5))
 }
 
 @Test("The classifier's gradient equals central differences along a direction")
@@ -85,6 +84,7 @@ func classifierLearns() {
         _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 2e-3, averageKeep: 0)
     }
     let unseen = stripes(labels, side: 8, step: 1000)
-    let agreement = classAgreement(requested: labels, logits: classifier.describe(unseen, weights).logits)
+    let rows = classifier.describe(unseen, weights).map { $0[...] }
+    let agreement = ClassifiedPictures(rows: rows, labels: labels, counted: Array(labels.indices)).agreement ?? 0
     #expect(agreement > 0.9, "chance is 0.25")
 }

@@ -71,10 +71,11 @@ struct ExtensionTests {
 
         let layout = RunFolderLayout(folder.path)
         let json = try Data(contentsOf: URL(filePath: layout.evaluation))
-        let result = try JSONDecoder.ofEvaluations.decode(WaveResult.self, from: json)
+        let teacher = (try JSONSerialization.jsonObject(with: json) as? [String: Any])?["teacher"] as? [String: Any]
+        let share = try #require(teacher?["share"] as? Double)
         // A quarter of the energy of noise is at these frequencies.
-        #expect(result.teacher > 0.5)
-        #expect(result.teacher <= 1.0001)
+        #expect(share > 0.5)
+        #expect(share <= 1.0001)
         #expect(try String(contentsOfFile: layout.evaluationTable, encoding: .utf8).contains("student"))
         #expect(FileManager.default.fileExists(atPath: layout.report))
 

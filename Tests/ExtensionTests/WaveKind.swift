@@ -1,6 +1,7 @@
 import DMDApplications
 import DMDDatasets
 import DMDDiffusion
+import DMDEvaluation
 import DMDFiles
 import DMDModels
 import DMDRules
@@ -65,10 +66,9 @@ struct WaveKind: KindWithRules {
         let drawn = try stage.draw(Condition(labels: [Int](repeating: 0, count: count)), width: Self.length)
         guard stage.isLead else { return }
         let frequencies = try frequencies()
-        try stage.finish(
-            WaveResult(
-                teacher: Self.share(of: frequencies, in: drawn.teacher),
-                student: Self.share(of: frequencies, in: drawn.student)))
+        var result = stage.newResult()
+        result.add("share", field: "share", drawn.map { Self.share(of: frequencies, in: $0) }) { "\($0)" }
+        try stage.finish(result)
     }
 
     /// The energy at some frequencies, divided by all energy. For a wave of any phase it is |Σ x(t) exp(2πi f t / T)|² · 2 / T.
@@ -90,13 +90,4 @@ struct WaveKind: KindWithRules {
 
     /// Makes the kind known, once in a process.
     static let registration: Void = DataKinds.register(WaveKind.self)
-}
-
-/// The shares of energy at the right frequencies.
-struct WaveResult: EvaluationResult, Codable {
-    let teacher: Float, student: Float
-
-    var summary: EvaluationSummary {
-        EvaluationSummary(table: [["", "share"], ["teacher", "\(teacher)"], ["student", "\(student)"]])
-    }
 }

@@ -140,7 +140,7 @@ struct SizesTests {
     @Test("The evaluation gets as many examples as fit into a tenth of the time")
     func evaluationLength() throws {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
-        let plan = try #require(try run.kind.judgingPlan(of: run.kind.open()))
+        let plan = try #require(try run.kind.verdictCost(of: run.kind.open()))
         (pace.distil, pace.call, pace.data.bytes) = (0.1, 1e-3, run.kind.dataBytes(of: try run.kind.open()))
         Sizes.setLengths(&run, pace, exampleCount: 1797, Self.tenMinutes) { _ in false }
         let images = run.evaluate.images

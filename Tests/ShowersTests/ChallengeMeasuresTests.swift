@@ -1,3 +1,4 @@
+import DMDEvaluation
 import DMDShowers
 import DMDTensors
 import Testing

@@ -81,7 +81,7 @@ struct ArrayRunTests {
         #expect(lines[0].count == 2 && lines[1] == lines[0])
         let evaluations = try runs.map { try Data(contentsOf: URL(filePath: $0.layout.evaluation)) }
         #expect(evaluations[0] == evaluations[1])
-        let result = try JSONDecoder.ofEvaluations.decode(ArrayResult.self, from: evaluations[0])
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: evaluations[0])
         #expect(result.examples == 200 && result.student.certificate?.observables.count == (backbone == .mlp ? 6 : 8))
         // After a few steps the student makes noise, and the certificate says so.
         #expect(result.student.certificate?.passes == false)
@@ -89,7 +89,7 @@ struct ArrayRunTests {
         #expect(
             !verdict.student.passes && verdict.otherData.passes
                 && verdict.comparison.map(\.networkCalls) == [1, 1, 2, 3])
-        #expect(verdict.student.auc >= result.student.certificate?.separability.auc ?? 2)
+        #expect(verdict.student.auc == result.student.certificate?.separability.auc)
 
         let configuration = try settings(path, in: runs[0].folder, backbone)
         let export = try student(of: runs[0], configuration)
@@ -208,10 +208,10 @@ struct ArrayRunTests {
         _ = try runAllStages(configuration)
         let json = try Data(contentsOf: URL(filePath: run.layout.evaluation))
         let text = String(decoding: json, as: UTF8.self)
-        for key in ["certificate", "frechet_distance", "frechet_distance_of_data", "student_against_teacher"] {
+        for key in ["certificate", "frechet_distance", "frechet_distance_of_data"] {
             #expect(text.contains("\"\(key)\" : null"), "\(key)")
         }
-        #expect(try JSONDecoder.ofEvaluations.decode(ArrayResult.self, from: json).examples == 3)
+        #expect(try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: json).examples == 3)
         #expect(try String(contentsOfFile: run.layout.report, encoding: .utf8).contains("needs 8 examples"))
     }
 

@@ -70,7 +70,7 @@ struct CaptionRunTests {
             #expect(contents[1] == contents[0], "\(name)")
         }
         let result = try JSONDecoder.ofEvaluations.decode(
-            CaptionResult.self, from: Data(contentsOf: URL(filePath: runs[0].layout.evaluation)))
-        #expect(result.student.known.pictures == 70 && result.student.leftOut?.pictures == 2)
+            StoredEvaluation.self, from: Data(contentsOf: URL(filePath: runs[0].layout.evaluation)))
+        #expect(result.student.known?.pictures == 70 && result.student.leftOut?.pictures == 2)
     }
 }

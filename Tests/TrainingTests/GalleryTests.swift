@@ -5,7 +5,7 @@ import Testing
 
 @testable import DMDApplications
 @testable import DMDArrays
-@testable import DMDRuns
+@testable import DMDEvaluation
 @testable import DMDTraining
 
 /// The report shows the data as their owner looks at them.

@@ -50,7 +50,7 @@ struct ImageSizeTests {
         _ = try runAllStages(configuration)
 
         let evaluation = try Data(contentsOf: URL(filePath: run.layout.evaluation))
-        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluation)
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: evaluation)
         #expect(result.student.images == 70 && result.student.frechetDistance?.isFinite == true)
         let grid = try PNGFile.decode([UInt8](try Data(contentsOf: URL(filePath: run.layout.samples("student")))))
         // Ten cells a row, and three rows.
@@ -76,7 +76,7 @@ struct ImageSizeTests {
 
         #expect(try configuration.kind.openPreparedData().shape.sizes == [6, 11, 3])
         let evaluation = try Data(contentsOf: URL(filePath: run.layout.evaluation))
-        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluation)
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: evaluation)
         #expect(result.student.frechetDistance?.isFinite == true)
 
         configuration.network.imageChannels = 4

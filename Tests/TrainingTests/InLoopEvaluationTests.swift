@@ -59,17 +59,17 @@ struct InLoopEvaluationTests {
         #expect(best.distance == lowest)
 
         let texts = try runs.map { try Data(contentsOf: URL(filePath: $0.layout.evaluation)) }
-        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: texts[0])
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: texts[0])
         let curve = try Journal.reading(path: runs[1].layout.journal).metric("dinov2_distance", stage: "distil")
         #expect(texts[0] == texts[1] && curve.count == 2 && curve.last?.value == result.student.dinov2Distance)
         #expect(try #require(result.dinov2?.distanceOfData) < #require(result.teacher.dinov2Distance))
-        #expect(result.summary.text.contains("DINOv2 distance"))
+        #expect(try String(contentsOfFile: runs[0].layout.evaluationTable, encoding: .utf8).contains("DINOv2 distance"))
     }
 }
 
 @Test("DINOv2's real images have all classes, whether these take turns in the data or follow each other")
 private func scatteredImages() {
-    let order = PretrainedJudge.scattered(40_000)
+    let order = PictureMeasures.scattered(40_000)
     // As `scripts/compare/check-dinov2` chooses them.
     #expect(order.prefix(3) == [28656, 10945, 39602][...])
     for label in [{ $0 % 10 }, { $0 / 4000 }] as [(Int) -> Int] {

@@ -1,12 +1,12 @@
 import DMDFiles
 import DMDModels
+import DMDRuns
 import DMDTrainingTestSupport
 import Foundation
 import Testing
 
 @testable import DMDArrays
 @testable import DMDEvaluation
-@testable import DMDRuns
 @testable import DMDTraining
 
 /// `report.html` can be sent on.
@@ -18,13 +18,11 @@ struct SharedReportTests {
         let gallery = ArrayGallery(
             shape: shape, fields: [Field(name: "salary"), Field(name: "day")], data: real, teacher: drawn,
             student: drawn, neighbours: [(drawn[0], real[0])])
-        var contents = ReportContents(
-            title: "", runName: "", result: nil, stages: [], curves: gallery.lines,
-            grids: [.init(caption: "Student", png: [1])], configuration: "", facts: [],
-            events: [
-                .init(time: "", name: "notice", details: [.init(label: "text", value: "row 5 has Ada")]),
-                .init(time: "", name: "worker failed", details: [.init(label: "reason", value: "Ada is no number")]),
-            ])
+        var contents = ReportContents(title: "", runName: "", configuration: "")
+        (contents.curves, contents.grids) = (gallery.lines, [.init(caption: "Student", png: [1])])
+        contents.events = [
+            ("", "notice", [("text", "row 5 has Ada")]), ("", "worker failed", [("reason", "Ada is no number")]),
+        ]
         (contents.scatters, contents.rows) = (gallery.pairs, gallery.nearestRows)
         return contents
     }
@@ -32,12 +30,14 @@ struct SharedReportTests {
     @Test("It has no real row, series or point, and no message", arguments: [nil, ExampleShape(arraySizes: [2, 300])])
     func arrays(shape: ExampleShape?) {
         let whole = Report.html(contents(shape))
-        let shared = Report.html(contents(shape).withoutRealExamples(samplesMayBeCopies: false))
+        let shared = Report.html(contents(shape).withoutRealExamples(samplesMayBeCopies: false, wholePage: ""))
         for sign in ["Ada"] + (shape == nil ? ["123456", ">Data<"] : ["Data, channel", "training example"]) {
             #expect(whole.contains(sign) && !shared.contains(sign), "\(sign)")
         }
         #expect(shared.contains(shape == nil ? ">Student<" : "Student, channel"))
-        #expect(!Report.html(contents(shape).withoutRealExamples(samplesMayBeCopies: true)).contains("Student"))
+        #expect(
+            !Report.html(contents(shape).withoutRealExamples(samplesMayBeCopies: true, wholePage: "")).contains(
+                "Student"))
     }
 
     @Test("Real pictures are only on the other page")

@@ -2,7 +2,6 @@ import DMDArrays
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
-import DMDEvaluation
 import DMDFiles
 import DMDLibrary
 import DMDModels
@@ -14,6 +13,7 @@ import Foundation
 import Testing
 
 @testable import DMDApplications
+@testable import DMDEvaluation
 @testable import DMDRuns
 @testable import DMDShowers
 @testable import DMDTraining
@@ -57,10 +57,10 @@ struct FileRun {
     }
 
     @discardableResult
-    func train() throws -> ArrayResult {
+    func train() throws -> StoredEvaluation {
         _ = try runAllStages(configuration)
         return try JSONDecoder.ofEvaluations.decode(
-            ArrayResult.self, from: Data(contentsOf: URL(filePath: layout.evaluation)))
+            StoredEvaluation.self, from: Data(contentsOf: URL(filePath: layout.evaluation)))
     }
 
     func export(_ role: ExportedRole = .student) throws -> WeightsExport {
@@ -448,7 +448,11 @@ struct ShowerRunTests {
     func axes() throws {
         let (plain, turned) = (try run(sizes: [6, 4, 3]), try run(sizes: [3, 4, 6], cell: Self.reversed))
         #expect(try turned.findings.contains("axes are turned") && !plain.findings.contains("turned"))
-        #expect(try turned.train() == plain.train())
+        let evaluations = try [turned, plain].map { run in
+            _ = try run.train()
+            return try Data(contentsOf: URL(filePath: run.layout.evaluation))
+        }
+        #expect(evaluations[0] == evaluations[1])
         let rows = try turned.samples("made.h5", count: 20).rows(0..<20)
         #expect(rows.allSatisfy { $0.values[..<24].reduce(0, +) > 0.8 * $0.values.reduce(0, +) })
         let export = try turned.export()

@@ -1,11 +1,11 @@
 import DMDCoordination
-import DMDEvaluation
 import DMDFiles
 import DMDModels
 import DMDTensors
 import Foundation
 import Testing
 
+@testable import DMDEvaluation
 @testable import DMDTraining
 
 /// Verdicts on examples with planted faults.
@@ -30,13 +30,13 @@ struct VerdictTests {
         }
     }
 
-    private static func verdict(_ sets: [[Examiner.Example]], names: [String], shape: ExampleShape?, seed: UInt64)
+    private static func verdict(_ sets: [[EvidenceReader.Example]], names: [String], shape: ExampleShape?, seed: UInt64)
         throws -> Verdict
     {
-        let examiner = try Examiner(names: names, shape: shape, sample: sets[0])
-        let evidence = sets.map { examiner.evidence(in: examiner.rows(of: $0, numbers: 0...)) }
-        let trial = Trial(examiner, real: evidence[0], samples: evidence[1], testedCount: sets[0].count / 3)
-        return trial.verdict(seed: seed).adding(differences: trial.differences())
+        let reader = try EvidenceReader.withResNet(names: names, shape: shape, grouping: nil, sample: sets[0])
+        let evidence = sets.map { reader.evidence(in: reader.rows(of: $0, numbers: 0...)) }
+        let test = TwoSampleTest(reader, real: evidence[0], samples: evidence[1], testedCount: sets[0].count / 3)
+        return test.verdict(seed: seed).adding(differences: test.differences())
     }
 
     private static func verdict(rows samples: [[Float]], seed: UInt64 = 0) throws -> Verdict {
@@ -123,7 +123,7 @@ struct VerdictTests {
                     let around = map[(place + 16) % 256] + map[(place + 240) % 256]
                     return exp2(Double(number % 7)) * ((1 - 2 * blur) * map[place] + blur * around)
                 }
-                return Examiner.Example(values: values)
+                return EvidenceReader.Example(values: values)
             }
         }
         let found = try Self.verdict(sets, names: [], shape: ExampleShape(gridSizes: [16, 16]), seed: 0).differences
@@ -133,7 +133,7 @@ struct VerdictTests {
     @Test("Rain with too few dry places is told so")
     func drizzle() throws {
         let sets = [(seed: 1, limit: 1.0), (2, 0.3)].map { (seed: UInt64, limit: Double) in
-            Self.maps(150, seed: seed).map { Examiner.Example(values: $0.map { $0 > limit ? $0 : 0 }) }
+            Self.maps(150, seed: seed).map { EvidenceReader.Example(values: $0.map { $0 > limit ? $0 : 0 }) }
         }
         let found = try Self.verdict(sets, names: [], shape: ExampleShape(gridSizes: [16, 16]), seed: 0).differences
         #expect(found.contains { $0.hasPrefix("fraction of empty places is too low") }, "\(found)")
@@ -146,8 +146,8 @@ struct VerdictTests {
     }
 
     /// The teacher has 1, 2, 4 and more calls.
-    private static func judgement(student: Verdict, teacher: [Verdict]) -> Judgement {
-        Judgement(
+    private static func verdicts(student: Verdict, teacher: [Verdict]) -> RunVerdicts {
+        RunVerdicts(
             student: student, teacher: teacher[teacher.count - 1], otherData: verdict(auc: 0.5), examples: 6000,
             copies: nil,
             comparison: [.init(role: "student", networkCalls: 1, verdict: student, secondsPerExample: 1)]
@@ -169,7 +169,7 @@ struct VerdictTests {
     @Test("The report names the fewest calls with which the teacher is as good as the student")
     func worth() {
         func worth(_ student: Double, _ teacher: [Double]) -> String {
-            Self.judgement(student: Self.verdict(auc: student), teacher: teacher.map { Self.verdict(auc: $0) }).worth
+            Self.verdicts(student: Self.verdict(auc: student), teacher: teacher.map { Self.verdict(auc: $0) }).worth
         }
         #expect(
             worth(0.7, [1, 0.9, 0.705, 0.6])
@@ -178,25 +178,28 @@ struct VerdictTests {
         #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
         #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))
         let far = [9.0, 50, 20, 5].map { Self.verdict(auc: 1, distance: $0) }
-        let byDistance = Self.judgement(student: far[0], teacher: Array(far[1...])).worth
+        let byDistance = Self.verdicts(student: far[0], teacher: Array(far[1...])).worth
         #expect(byDistance.hasPrefix("With 4 calls, the teacher is better") && byDistance.contains("by the distance"))
     }
 
     @Test("The advice depends on the teacher, and a good student gets none")
     func advice() {
-        func advice(_ student: Double, _ teacher: Double, _ run: Judgement.Circumstances = .init(noun: .row)) -> String
+        func advice(_ student: Double, _ teacher: Double, _ run: RunVerdicts.Circumstances = .init(noun: .row))
+            -> String
         {
-            Self.judgement(student: Self.verdict(auc: student), teacher: [Self.verdict(auc: teacher)]).advice(run) ?? ""
+            Self.verdicts(student: Self.verdict(auc: student), teacher: [Self.verdict(auc: teacher)]).advice(run) ?? ""
         }
         #expect(
             advice(0.51, 0.9).isEmpty && advice(0.8, 0.6).contains("distil for longer")
                 && advice(0.8, 0.8).contains("--fresh"))
-        #expect(advice(0.8, 1, .init(noun: .row, teacherIsGiven: true)).contains("teacher.sampler"))
-        let unsteady = Self.judgement(
+        var (given, table) = (RunVerdicts.Circumstances(noun: .row), RunVerdicts.Circumstances(noun: .row))
+        (given.teacherIsGiven, table.hasCategories) = (true, true)
+        #expect(advice(0.8, 1, given).contains("teacher.sampler"))
+        let unsteady = Self.verdicts(
             student: Self.verdict(auc: 0.9), teacher: [1, 0.7, 0.9].map { Self.verdict(auc: $0) })
-        #expect(unsteady.advice(.init(noun: .row, teacherIsGiven: true))?.contains("better with 2 calls") == true)
-        let (table, poor) = (Judgement.Circumstances(noun: .row, hasCategories: true), Self.verdict(auc: 0.86))
-        let faulty = Self.judgement(student: poor, teacher: [poor.adding(differences: ["kind = muon is too low"])])
+        #expect(unsteady.advice(given)?.contains("better with 2 calls") == true)
+        let poor = Self.verdict(auc: 0.86)
+        let faulty = Self.verdicts(student: poor, teacher: [poor.adding(differences: ["kind = muon is too low"])])
         #expect(
             advice(0.86, 0.86, table).contains("--fresh") && faulty.advice(table)?.contains("data.conditions") == true)
     }

@@ -60,7 +60,7 @@ struct WorkerTests {
         let evaluations = try runs.map { try Data(contentsOf: URL(filePath: $0.folder + "/evaluation.json")) }
         #expect(evaluations[1] == evaluations[0])
         #expect(evaluations[2] == evaluations[0])
-        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: evaluations[0])
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: evaluations[0])
         #expect(result.teacher.images == 70 && result.teacher.networkCalls == 3)
         #expect(result.student.images == 70 && result.student.networkCalls == 1)
     }
@@ -82,7 +82,7 @@ struct WorkerTests {
             let contents = try file(name)
             #expect(contents[1] == contents[0] && contents[2] == contents[0], "\(name)")
         }
-        let result = try JSONDecoder.ofEvaluations.decode(ClassImageResult.self, from: file("evaluation.json")[0])
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: file("evaluation.json")[0])
         #expect(result.student.networkCalls == 3)
         let journal = try Journal.reading(path: runs[0].layout.journal)
         #expect(try journal.metric("loss.regression", stage: "distil").map(\.step) == [0, 2, 4])

@@ -35,15 +35,15 @@ package struct CaptionKind: PictureKind {
         return examples.hasImages ? min(examples.count, most) + min(leftOut, most) : 0
     }
 
-    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
-        JudgedPictures.plan(configuration, examples)
+    package func verdictCost(of examples: any ExampleSource) throws -> VerdictCost? {
+        JudgedPictures.cost(configuration, examples)
     }
 
     /// Lets teacher and student draw captions of the data, and compares each result with all pictures of the data.
     ///
     /// They draw up to `evaluate.images` captions of the training, and as many that were left out of it.
     package func evaluate(_ stage: EvaluationStage) throws {
-        let learnt = stage.images.source
+        let learnt = stage.examples.source
         guard learnt.hasImages else { return try stage.compareDrawings() }
         let leftOut = try heldOutImages(stage.ranks)
         let known = learnt.captions.indices.spread(atMost: configuration.evaluate.images)
@@ -51,12 +51,15 @@ package struct CaptionKind: PictureKind {
         let pictures = Dictionary(grouping: (learnt.captions + leftOut.captions).enumerated(), by: \.element)
         let own = captions.map { pictures[$0, default: []].map(\.offset) }
         let width = learnt.elementCount
-        let judged = try JudgedPictures(stage.images, indices: known, configuration)
-        let judging = try Judging(stage, judged, condition: Condition(captions: captions))
-        let drawn = try stage.rows(of: judging.drawings, count: captions.count, width: width)
+        let data = try JudgedPictures(stage.examples, indices: known, configuration)
+        let judged = try JudgedSamples(stage, data, condition: Condition(captions: captions))
+        let drawn = try stage.rows(of: judged.drawings, count: captions.count, width: width)
         let sheets = try sampleSheet(of: learnt).map(stage.draw) ?? []
 
-        func measure(_ drawn: [Float], networkCalls: Int) throws -> CaptionResult.Generator {
+        let parts = [("known", "", 0..<known.count), ("left_out", " of new captions", known.count..<own.count)].filter {
+            !$0.2.isEmpty
+        }
+        let found = try stage.ranks.map(drawn.both) { drawn -> [OwnPictures] in
             let made = Tensor(drawn, Shape(captions.count, width))
             var distances: [[Float]] = own.map { _ in [] }
             func compare(_ pictures: LabelledImages) {
@@ -70,28 +73,21 @@ package struct CaptionKind: PictureKind {
                 compare(try learnt.examples(Array(start..<min(learnt.count, start + 1000))))
             }
             if leftOut.count > 0 { compare(leftOut) }
-            func figures(_ range: Range<Int>) -> CaptionResult.Pictures {
-                let found = OwnPictures(distances: distances[range], own: own[range], learntCount: learnt.count)
-                return .init(
-                    pictures: range.count, ownFirst: found.firstShare, ownAmongFive: found.amongFiveShare,
-                    nearestDistance: found.nearestDistance)
-            }
-            return .init(
-                networkCalls: networkCalls, known: figures(0..<known.count),
-                leftOut: leftOut.count == 0 ? nil : figures(known.count..<own.count))
+            return parts.map { OwnPictures(distances: distances[$2], own: own[$2], learntCount: learnt.count) }
         }
-        let teacher = try stage.ranks.test(0) {
-            try measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls)
-        }
-        let student = try stage.ranks.test(1) {
-            try measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
-        }
-        var result = CaptionResult(teacher: try teacher.get(), student: try student.get(), seed: configuration.run.seed)
-        result.verdict = try judging.judgement(copies: judging.copies())
         guard stage.isLead else { return }
-        try stage.finish(result, verdict: result.verdict) {
-            $0.grids = try sheets + judged.nearestSheet(judging)
+
+        var result = stage.newResult()
+        for (index, (field, suffix, _)) in parts.enumerated() {
+            let figures = TeacherAndStudent(found).map { $0[index] }
+            result.add("pictures" + suffix, field: field + ".pictures", figures.map(\.count), text: NumberText.count)
+            result.add("nearest", field: field + ".own_first", figures.map(\.firstShare), text: NumberText.share)
+            result.add(
+                "among five nearest", field: field + ".own_among_five", figures.map(\.amongFiveShare),
+                text: NumberText.share)
+            result.set(field + ".nearest_distance", figures.map(\.nearestDistance))
         }
+        try stage.finish(result, judged: judged) { $0.grids = try sheets + data.nearestSheet(judged) }
     }
 
     /// Returns at most `evaluate.images` images of the folder `held-out` inside the data's folder. No network learns

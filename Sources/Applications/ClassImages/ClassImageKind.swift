@@ -2,13 +2,14 @@ import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDFiles
 import DMDModels
 import DMDPublished
 import DMDRules
 package import DMDRuns
 package import DMDTraining
 
-/// Images of some classes. A classifier that the run trains on the data judges the results.
+/// Images of some classes. A classifier that the run trains on the data measures the results.
 package struct ClassImageKind: PictureKind {
     package let configuration: RunConfiguration
 
@@ -42,21 +43,8 @@ package struct ClassImageKind: PictureKind {
     }
 
     package func notes(on source: any ExampleSource) throws -> [String] {
-        let (evaluate, pretrained) = (configuration.evaluate, try PretrainedJudge(configuration))
-        return try pictureNotes(on: source)
-            + [
-                PictureSurvey.noteOnCopies(of: source.count),
-                MissingFigures.distance(real: source.count, drawn: evaluate.images),
-                evaluate.everyStudentUpdates == 0 || evaluate.inLoopImages >= evaluate.images
-                    ? nil
-                    : MissingFigures.distance(
-                        real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages"),
-                pretrained?.omission(real: source.count, drawn: evaluate.images)
-                    ?? (evaluate.everyStudentUpdates == 0
-                        ? nil
-                        : pretrained?.omission(
-                            real: source.count, drawn: evaluate.inLoopImages, "evaluate.inLoopImages")),
-            ].compactMap(\.self)
+        try pictureNotes(on: source) + [PictureSurvey.noteOnCopies(of: source.count)].compactMap(\.self)
+            + PictureMeasures.omissions(real: source.count, configuration, inLoop: true)
     }
 
     private static let noteOnOneClass =
@@ -64,97 +52,75 @@ package struct ClassImageKind: PictureKind {
         + "pictures, and by the verdict and its distance"
 
     package func findings(on source: any ExampleSource) -> [Finding] {
-        let (real, drawn) = (source.count, configuration.evaluate.images)
-        let missing = [
-            MissingFigures.distance(real: real, drawn: drawn),
-            (try? PretrainedJudge(configuration))?.omission(real: real, drawn: drawn),
-        ].compactMap(\.self)
+        let missing = (try? PictureMeasures.omissions(real: source.count, configuration)) ?? []
         return findings(on: source, missing: missing.isEmpty ? nil : missing.joined(separator: "; "))
     }
 
-    package func judgingPlan(of examples: any ExampleSource) throws -> JudgingPlan? {
-        JudgedPictures.plan(configuration, examples)
+    package func verdictCost(of examples: any ExampleSource) throws -> VerdictCost? {
+        JudgedPictures.cost(configuration, examples)
     }
 
     /// Measures the images of teacher and student against the data.
     package func evaluate(_ stage: EvaluationStage) throws {
-        guard let judge = stage.judge else { preconditionFailure("ClassImageKind: a run without a classifier") }
-        let source = stage.images.source
+        guard let measures = stage.pictureMeasures else {
+            preconditionFailure("ClassImageKind: a run without a classifier")
+        }
+        let source = stage.examples.source
         let labels = requestedClasses(
             configuration.evaluate.images, like: source.labels, classes: configuration.network.classes)
-        let judged = try JudgedPictures(
-            stage.images, indices: JudgedPictures.indices(with: labels, among: source.labels), configuration)
-        let judging = try Judging(stage, judged, condition: Condition(labels: labels))
-        let drawn = try stage.rows(
-            of: judging.drawings, count: labels.count, width: judge.generatedWidth, describe: judge.describeGenerated)
-        var verdict = try judging.judgement(copies: judging.copies())
-        let real = try judge.describeData(stage.images, stage.ranks)
-        let pretrained = (
-            teacher: try judge.pretrainedDistance(of: drawn.teacher, to: stage.images, stage.ranks),
-            student: try judge.pretrainedDistance(of: drawn.student, to: stage.images, stage.ranks),
-            data: try judge.pretrained?.distanceOfData(stage.images, stage.ranks)
+        let data = try JudgedPictures(
+            stage.examples, indices: JudgedPictures.indices(with: labels, among: source.labels), configuration)
+        let judged = try JudgedSamples(stage, data, condition: Condition(labels: labels))
+        let figures = try stage.rows(
+            of: judged.drawings, count: labels.count, width: measures.width, describe: measures.describe
         )
+        .map { try measures.figures(of: $0, labels: labels) }
+        let (real, dinov2OfData) = (try measures.real(), try measures.dinov2DistanceOfData())
         let sheets = try sampleSheet(of: source).map(stage.draw) ?? []
-
-        lazy var realStatistics = real.statistics
-        lazy var heldOut = HeldOutImages(of: real, judge: judge, seed: configuration.run.seed)
-        let missingDistance = MissingFigures.distance(real: source.count, drawn: labels.count)
-        func measure(_ rows: [Float], networkCalls: Int, _ dinov2Distance: Double?) throws -> ClassImageResult.Generator
-        {
-            let images = DescribedImages(labels: labels, rows: rows, judge: judge)
-            return .init(
-                networkCalls: networkCalls,
-                frechetDistance: missingDistance == nil
-                    ? try FrechetDistance.between(realStatistics, images.statistics) : nil,
-                classAgreement: images.generatedAgreement, images: labels.count,
-                certificate: heldOut?.certificate(of: images), dinov2Distance: dinov2Distance)
-        }
-        let tests = (
-            try stage.ranks.test(0) {
-                try measure(
-                    drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls, pretrained.teacher)
-            },
-            try stage.ranks.test(1) {
-                try measure(
-                    drawn.student, networkCalls: stage.generators.studentSampler.networkCalls, pretrained.student)
-            }
-        )
-        var (teacher, student) = (try tests.0.get(), try tests.1.get())
         guard stage.isLead else { return }
 
-        verdict?.join(
-            teacher: &teacher.certificate, student: &student.certificate,
-            count: min(labels.count, judge.heldOut.count / 2))
-        let missingCertificate =
-            student.certificate == nil ? MissingFigures.certificate(real: source.count, drawn: labels.count) : nil
-        var result = ClassImageResult(
-            teacher: teacher, student: student,
-            classifier: .init(
-                heldOutAccuracy: judge.heldOut.isEmpty ? nil : real.agreement(of: judge.heldOut),
-                classes: judge.classifier.classes),
-            features: "\(ImageClassifier.featureCount) features of the run's classifier", seed: configuration.run.seed,
-            notes: [
-                missingDistance ?? (judge.classifier.classes == 1 ? Self.noteOnOneClass : nil), missingCertificate,
-                judge.pretrained?.omission(real: source.count, drawn: labels.count),
-            ]
-            .compactMap(\.self),
-            dinov2: pretrained.student == nil
-                ? nil : .init(model: configuration.evaluate.features, distanceOfData: pretrained.data))
-        result.verdict = verdict
-        try stage.finish(result, verdict: verdict) {
-            $0.grids = try [dataSheet(stage)] + sheets + judged.nearestSheet(judging)
+        judged.verdicts?.add(differences: figures.map { $0.classified.differences(from: real) })
+        var result = stage.newResult()
+        result.addWithRatio("Fréchet distance", field: "frechet_distance", figures.map(\.frechetDistance))
+        let features = "\(ImageClassifier.featureCount) features of the run's classifier"
+        let hasLearnt = measures.classifier.classes > 1
+        result.note = "Features: \(features)."
+        if hasLearnt, let accuracy = real.agreement {
+            result.note += " Classifier right on \(NumberText.share(accuracy)) of held-out images."
+        }
+        if figures.student.dinov2Distance != nil {
+            result.addWithRatio(
+                "DINOv2 distance", field: "dinov2_distance", figures.map(\.dinov2Distance), ofData: dinov2OfData)
+            result.fields["dinov2.model"] = configuration.evaluate.features
+            result.fields["dinov2.distance_of_data"] = OrNull(wrappedValue: dinov2OfData)
+            result.note += " DINOv2: \(configuration.evaluate.features)."
+        }
+        if figures.student.classified.agreement != nil {
+            result.addWithRatio(
+                "class agreement", field: "class_agreement", figures.map(\.classified.agreement), text: NumberText.share
+            )
+        }
+        result.add("images", field: "images", figures.map { _ in labels.count }, text: NumberText.count)
+        result.fields["features"] = features
+        result.fields["classifier.classes"] = measures.classifier.classes
+        result.fields["classifier.held_out_accuracy"] = OrNull(wrappedValue: real.agreement)
+        result.omissions = try PictureMeasures.omissions(real: source.count, configuration)
+        if !hasLearnt && figures.student.frechetDistance != nil { result.omissions.append(Self.noteOnOneClass) }
+        if !result.omissions.isEmpty { result.fields["notes"] = result.omissions }
+        try stage.finish(result, judged: judged) {
+            $0.grids = try [dataSheet(stage)] + sheets + data.nearestSheet(judged)
         }
     }
 
     /// The first images of each class, for the report.
     private func dataSheet(_ stage: EvaluationStage) throws -> ReportContents.Grid {
-        let labels = stage.images.source.labels
+        let labels = stage.examples.source.labels
         let examples = (0..<configuration.network.classes).flatMap { label in
             labels.indices.lazy.filter { labels[$0] == label }.prefix(shownPerClass)
         }
         // A class may have fewer images than the sheet has columns.
         let sheet = sheet(labels: examples.map { labels[$0] })
-        let images = try stage.images.gather(Array(examples)).images
+        let images = try stage.examples.gather(Array(examples)).images
         return try .init(ofRealExamples: raster(of: pictures(of: images), sheet), "Data")
     }
 }

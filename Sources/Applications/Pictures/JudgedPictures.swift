@@ -4,7 +4,6 @@ import DMDEvaluation
 import DMDFiles
 import DMDModels
 import DMDPublished
-import DMDRuns
 import DMDTensors
 import DMDTraining
 
@@ -12,15 +11,14 @@ import DMDTraining
 ///
 /// The networks learn all pictures, so only the search for copies can find a student that remembers them.
 struct JudgedPictures: JudgedData {
-    let examiner: Examiner
-    let indices: [Int], certifyingPlaces: [Int]
+    let reader: EvidenceReader
+    let indices: [Int], testingPlaces: [Int]
     let originals: (searched: [Int], others: [Int])
     let shape: ExampleShape
 
     private let images: TrainingImages, autoencoder: (any Autoencoder)?
     private let labels: [Int], captions: [String]?
-    /// The classes that the judges are told.
-    private let classes: Int
+    private let describe: (_ values: [Double], _ label: Int) -> EvidenceReader.Example
 
     /// Decoding latents takes far longer than judging them.
     static func mostExamples(_ configuration: RunConfiguration) -> Int {
@@ -30,25 +28,33 @@ struct JudgedPictures: JudgedData {
     init(_ images: TrainingImages, indices all: [Int], _ configuration: RunConfiguration) throws {
         let (network, indices) = (configuration.network, Array(all.prefix(Self.mostExamples(configuration))))
         let choosing = Set(BestStudent.choosingExamples(of: images, configuration))
-        (self.indices, certifyingPlaces) = (indices, indices.indices.filter { !choosing.contains(indices[$0]) })
+        (self.indices, testingPlaces) = (indices, indices.indices.filter { !choosing.contains(indices[$0]) })
         let others = HeldOutSplit(count: images.count, holdingOutEvery: 10, seed: 1).heldOut.spread(atMost: 500)
         originals = (Set(0..<images.count).subtracting(others).sorted(), others)
         (self.images, autoencoder) = (images, try configuration.loadAutoencoder())
         labels = indices.map { [all = images.source.labels] in all[$0] }
         captions = network.readsCaptions ? indices.map { [all = images.source.captions] in all[$0] } : nil
-        classes = network.conditional && network.classes <= 100 ? network.classes : 0
 
         let some = try images.gather(indices.spread(atMost: configuration.data.autoencoder.isEmpty ? 100 : 16)).images
         let sample = autoencoder?.decode(some) ?? some
         shape = ExampleShape(pictureSide: sample.shape[1], width: sample.shape[2], channels: sample.shape[3])
-        examiner = try Examiner(
-            names: [], shape: shape,
-            sample: Self.values(sample).map { [classes] in Self.example($0, label: 0, classes: classes) })
+        let observables = PictureObservables(shape)
+        let hasClasses = network.conditional && network.classes > 1
+        let toldClasses = network.conditional && network.classes <= 100 ? network.classes : 0
+        describe = { values, label in
+            // The first pixel is among the statistics, because a picture of one pixel has no others.
+            let statistics = values.prefix(3).map { Float($0) } + (0..<toldClasses).map { $0 == label ? 1 : 0 }
+            return .init(
+                values: values, observables: observables.values(values), statistics: statistics, group: Float(label))
+        }
+        reader = try .withResNet(
+            names: observables.names, shape: shape, grouping: hasClasses ? Grouping(name: "class") : nil,
+            sample: Self.values(sample).map { [describe] in describe($0, 0) })
     }
 
     /// For each of some labels, another image of this class, until a class has none left.
     static func indices(with wanted: [Int], among labels: [Int]) -> [Int] {
-        var members = Dictionary(grouping: PretrainedJudge.scattered(labels.count)) { labels[$0] }
+        var members = Dictionary(grouping: PictureMeasures.scattered(labels.count)) { labels[$0] }
         return wanted.map { members[$0]?.popLast() }.prefix { $0 != nil }.compactMap(\.self)
     }
 
@@ -63,8 +69,8 @@ struct JudgedPictures: JudgedData {
         decoded(samples)
     }
 
-    func example(_ values: [Double], at place: Int, of origin: String) -> Examiner.Example {
-        Self.example(values, label: labels[place], classes: classes)
+    func example(_ values: [Double], at place: Int, of origin: String) -> EvidenceReader.Example {
+        describe(values, labels[place])
     }
 
     func searchedNumbers(of samples: Tensor, byStudent: Bool) -> Tensor { samples }
@@ -81,21 +87,15 @@ struct JudgedPictures: JudgedData {
         }
     }
 
-    /// The first pixel is among the statistics, because a picture of one pixel has no others.
-    private static func example(_ values: [Double], label: Int, classes: Int) -> Examiner.Example {
-        .init(
-            values: values, statistics: values.prefix(3).map { Float($0) } + (0..<classes).map { $0 == label ? 1 : 0 })
-    }
-
     /// The sheet of samples and their nearest training pictures.
-    func nearestSheet(_ judging: Judging) throws -> [ReportContents.Grid] {
-        try MapSheets(pictures: shape)?.grids(of: judging.neighbours) ?? []
+    func nearestSheet(_ judged: JudgedSamples) throws -> [ReportContents.Grid] {
+        try MapSheets(pictures: shape)?.grids(of: judged.neighbours) ?? []
     }
 
     /// Nil if there are only captions.
-    static func plan(_ configuration: RunConfiguration, _ examples: any ExampleSource) -> JudgingPlan? {
+    static func cost(_ configuration: RunConfiguration, _ examples: any ExampleSource) -> VerdictCost? {
         guard examples.hasImages else { return nil }
-        return JudgingPlan(
+        return VerdictCost(
             configuration, shape: examples.shape, width: examples.elementCount,
             mostExamples: min(examples.count, mostExamples(configuration)))
     }

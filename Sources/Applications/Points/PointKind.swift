@@ -60,7 +60,7 @@ package struct PointKind: DataKind {
     /// Compares the points of teacher and student with the mixture from which the data were drawn.
     package func evaluate(_ stage: EvaluationStage) throws {
         let (mixture, setSize) = (Self.mixture, configuration.evaluate.images)
-        let data = try stage.images.source.examples(Array(0..<stage.images.source.count)).pixels
+        let data = try stage.examples.source.examples(Array(0..<stage.examples.source.count)).pixels
         let drawn = try stage.draw(
             Condition(labels: [Int](repeating: 0, count: Self.sets * setSize)), width: mixture.dimensions)
 
@@ -68,36 +68,38 @@ package struct PointKind: DataKind {
             ModeCoverage.Mode(weight: $0.weight, centre: $0.mean, deviation: $0.variance.squareRoot())
         }
         let distance = EnergyDistance(to: data, dimensions: mixture.dimensions)
-        func meanDistance(_ set: (Int) -> [Float]) -> Double {
-            (0..<Self.sets).map { distance.of(set($0)) }.reduce(0, +) / Double(Self.sets)
+        let setWidth = setSize * mixture.dimensions
+        let fresh = (1...Self.sets).flatMap { mixture.points(setSize, seed: configuration.run.seed, set: $0) }
+        let distances = try stage.ranks.map(drawn.both + [fresh]) { points in
+            (0..<Self.sets).map { distance.of(Array(points[$0 * setWidth..<($0 + 1) * setWidth])) }.reduce(0, +)
+                / Double(Self.sets)
         }
-        func measure(_ points: [Float], networkCalls: Int) -> PointResult.Generator {
-            let setWidth = setSize * mixture.dimensions
-            return .init(
-                networkCalls: networkCalls, coverage: ModeCoverage(of: points, modes: modes),
-                energyDistance: meanDistance { Array(points[$0 * setWidth..<($0 + 1) * setWidth]) })
-        }
-        let tests = (
-            student: stage.ranks.test(0) {
-                measure(drawn.student, networkCalls: stage.generators.studentSampler.networkCalls)
-            },
-            teacher: stage.ranks.test(1) {
-                measure(drawn.teacher, networkCalls: stage.generators.teacherSampler.networkCalls)
-            },
-            fresh: stage.ranks.test(2) {
-                meanDistance { mixture.points(setSize, seed: configuration.run.seed, set: $0 + 1) }
-            }
-        )
-        let result = PointResult(
-            student: try tests.student.get(), teacher: try tests.teacher.get(),
-            teacherKind: configuration.distil.teacher.rawValue, energyDistanceOfFreshData: try tests.fresh.get(),
-            modes: modes.count, points: Self.sets * setSize, dataPoints: data.count / mixture.dimensions,
-            seed: configuration.run.seed)
         guard stage.isLead else { return }
+
+        let coverage = drawn.map { ModeCoverage(of: $0, modes: modes) }
+        var result = stage.newResult()
+        result.add("modes found", field: "modes_found", coverage.map(\.found)) { "\($0) of \(modes.count)" }
+        result.add(
+            "worst weight error", field: "worst_weight_error", coverage.map(\.worstWeightError), text: NumberText.share)
+        result.add(
+            "energy distance", field: "energy_distance", TeacherAndStudent(distances),
+            further: [.otherData: distances[2]],
+            text: NumberText.figure)
+        // The student's figures are the run's result, so they also stand at the top.
+        for field in ["modes_found", "worst_weight_error", "energy_distance"] {
+            result.fields[field] = result.fields["student." + field]
+        }
+        result.fields["energy_distance_of_fresh_data"] = distances[2]
+        result.fields["teacher_kind"] = configuration.distil.teacher.rawValue
+        result.fields["modes"] = modes.count
+        result.fields["points"] = Self.sets * setSize
+        result.fields["data_points"] = data.count / mixture.dimensions
         try stage.finish(result) {
             // Each panel shows the same number of points, so that people can compare them.
-            let panels = [data, drawn.teacher, drawn.student].map { Array($0.prefix(setSize * mixture.dimensions)) }
-            return [try stage.samples.write(ScatterPlot().draw(panels), name: "points", "Data, teacher and student")]
+            let panels = [data, drawn.teacher, drawn.student].map { Array($0.prefix(setWidth)) }
+            $0.grids = [
+                try stage.samples.write(ScatterPlot().draw(panels), name: "points", "Data, teacher and student")
+            ]
         }
     }
 }

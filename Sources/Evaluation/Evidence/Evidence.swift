@@ -1,56 +1,62 @@
-import DMDFiles
+package import DMDFiles
 package import DMDTensors
 
 /// What the judges read of one example.
 package struct Evidence: Sendable {
-    /// The quantities by whose ``Examiner/names`` a verdict says what differs.
+    /// The quantities by whose ``EvidenceReader/names`` a verdict says what differs.
     package let observables: [Float]
     /// Further statistics, and the conditions.
     let statistics: [Float]
-    /// A part of a series, map or volume, in the layout of ``Examiner/windowShape``; empty for a row.
+    /// A part of a series, map or volume, in the layout of ``EvidenceReader/windowShape``; empty for a row.
     let window: [Float]
     /// Those of a pretrained network; empty unless the example is a picture or a map.
     let features: [Float]
+    /// Its value of the ``Grouping``, which no judge reads.
+    let group: Float
 }
 
 /// Turns examples into ``Evidence``. Real examples and samples go the same way.
-package struct Examiner {
+package struct EvidenceReader {
     /// An example as its owner gets it.
     package struct Example {
-        let values: [Double], observables: [Float], statistics: [Float]
+        let values: [Double], observables: [Float], statistics: [Float], group: Float
 
         /// `observables` and `statistics` are what its kind of data knows about it. The conditions belong to the latter.
-        package init(values: [Double], observables: [Float] = [], statistics: [Float] = []) {
-            (self.values, self.observables, self.statistics) = (values, observables, statistics)
+        package init(values: [Double], observables: [Float] = [], statistics: [Float] = [], group: Float = 0) {
+            (self.values, self.observables, self.statistics, self.group) = (values, observables, statistics, group)
         }
     }
 
     /// A pretrained network: from pictures `[N, H, W, 3]` of about unit variance to `count` numbers for each.
     package typealias Features = (count: Int, of: (Tensor) -> [Float])
 
-    /// Those of the examples' own observables, and then those of their grid.
-    package let names: [String]
+    /// Those of the observables that the examples bring. In the evidence, those of their grid follow.
+    let ownNames: [String]
+    let grouping: Grouping?
     /// Nil for rows.
     let grid: GridReader?
     /// Empty for grids.
     private let columns: [ValueScale]
     private let features: Features?
-    /// Of the four parts of the evidence.
+    /// Of the parts of the evidence.
     private let widths: [Int]
 
     /// `sample` has some real examples, which give the scales. Only a grid of two axes uses `features`.
     ///
     /// Traps: if the sample is empty.
-    package init(names: [String], grid layout: GridLayout?, sample: [Example], features: Features? = nil) {
+    package init(
+        names: [String], shape: ExampleShape?, grouping: Grouping? = nil, sample: [Example], features: Features? = nil
+    ) {
+        let layout = shape.flatMap(GridLayout.init)
         grid = layout.map { GridReader($0, sample: sample.map(\.values)) }
         columns =
             layout != nil ? [] : sample[0].values.indices.map { place in ValueScale(sample.map { $0.values[place] }) }
-        self.names = names + (grid?.names ?? [])
+        (ownNames, self.grouping) = (names, grouping)
         self.features = layout?.sizes.count == 2 ? features : nil
         let reading = grid?.read(sample[0].values, number: 0)
         widths = [
-            self.names.count, sample[0].statistics.count + (reading?.statistics.count ?? 0),
-            reading?.window.count ?? 0, self.features?.count ?? 0,
+            names.count + (grid?.names.count ?? 0), sample[0].statistics.count + (reading?.statistics.count ?? 0),
+            reading?.window.count ?? 0, self.features?.count ?? 0, 1,
         ]
     }
 
@@ -76,6 +82,7 @@ package struct Examiner {
             rows += example.statistics + (reading?.statistics ?? [])
             rows += reading?.window ?? []
             rows += seen[index * widths[3]..<(index + 1) * widths[3]]
+            rows.append(example.group)
         }
         return rows.map { $0.isNaN ? 0 : min(1e15, max(-1e15, $0)) }
     }
@@ -92,7 +99,8 @@ package struct Examiner {
         let places = widths.consecutiveRanges
         return stride(from: 0, to: rows.count, by: width).map { start in
             let parts = places.map { Array(rows[start + $0.lowerBound..<start + $0.upperBound]) }
-            return Evidence(observables: parts[0], statistics: parts[1], window: parts[2], features: parts[3])
+            return Evidence(
+                observables: parts[0], statistics: parts[1], window: parts[2], features: parts[3], group: parts[4][0])
         }
     }
 }

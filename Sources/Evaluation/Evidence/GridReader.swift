@@ -1,3 +1,4 @@
+package import DMDFiles
 import DMDTensors
 import Glibc
 
@@ -11,7 +12,8 @@ package struct GridLayout: Sendable {
     private static let mostChannels = 8, mostInWindow = 8192
 
     /// Of many channels, it takes some that are spread over all. Nil for a row, which has no such axis.
-    package init?(sizes: [Int], channels: [[Int]]) {
+    package init?(_ shape: ExampleShape) {
+        let (sizes, channels) = (shape.gridSizes, shape.channelPlaces)
         guard !sizes.isEmpty else { return nil }
         let count = min(channels.count, Self.mostChannels)
         (self.sizes, self.channels) = (sizes, (0..<count).map { channels[$0 * channels.count / count] })

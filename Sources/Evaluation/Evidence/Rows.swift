@@ -3,6 +3,12 @@
 extension [Float] {
     var mean: Float { Float(reduce(0) { $0 + Double($1) } / Double(Swift.max(1, count))) }
 
+    /// The mean and the standard deviation.
+    var moments: (mean: Double, deviation: Double) {
+        let mean = reduce(0) { $0 + Double($1) } / Double(count)
+        return (mean, (reduce(0) { $0 + (Double($1) - mean) * (Double($1) - mean) } / Double(count)).squareRoot())
+    }
+
     func share(where matches: (Float) -> Bool) -> Float { Float(count(where: matches)) / Float(count) }
 
     /// The scalar product. Traps: if `other` is shorter.

@@ -1,10 +1,10 @@
 import DMDFiles
 import Foundation
 
-/// Says whether samples can be told from real examples. A classifier's AUC on unseen examples is only a lower bound of the best
+/// Says whether samples can be told from real examples. A judge's AUC on unseen examples is only a lower bound of the best
 /// possible one, so the highest of several counts.
 package struct Verdict: Codable, Sendable, Equatable {
-    /// What one classifier has reached.
+    /// What one judge has reached.
     package struct Opinion: Codable, Sendable, Equatable {
         package let judge: String
         /// The area under the ROC curve; 0.5 is chance.
@@ -61,6 +61,9 @@ package struct Verdict: Codable, Sendable, Equatable {
         return auc > other.auc + hypot(auc - lowest, other.auc - other.lowest)
     }
 
+    /// A test that could miss a higher AUC than this is too weak to trust.
+    static let mostConclusiveAUC = 0.6
+
     /// A few hundred real examples can be so far from each other.
     private static let distanceOfChance = 0.3
 
@@ -78,7 +81,7 @@ package struct Verdict: Codable, Sendable, Equatable {
         if !passes {
             return "No classifier tells the student's \(examples) from real ones, but other tests do. " + power
         }
-        return detectableAuc > Certificate.mostConclusiveAUC
+        return detectableAuc > Self.mostConclusiveAUC
             ? "No difference was found, but the \(examples) are too few to trust that. " + power
             : "No difference was found between the student's \(examples) and real ones. " + power
     }

@@ -24,8 +24,7 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var evaluationTable: String { path + "/evaluation.txt" }
     package var report: String { path + "/report.html" }
     /// The report with real examples beside the samples.
-    package var realExamples: String { path + "/" + Self.realExamplesName }
-    static let realExamplesName = "real-examples.html"
+    package var realExamples: String { path + "/real-examples.html" }
     /// Pictures of generated images.
     package var samples: String { path + "/samples" }
     /// One picture, by its name without the ending.

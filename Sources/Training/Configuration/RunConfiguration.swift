@@ -26,7 +26,7 @@ package struct RunConfiguration: Sendable, Equatable {
     /// The stage that trains the teacher.
     package var teacher = TeacherConfiguration()
 
-    /// The stage that trains the judge of the evaluation.
+    /// The stage that trains the classifier of the Fréchet distance.
     package var classifier = ClassifierConfiguration()
 
     /// The stage that gives the student its start.

@@ -108,7 +108,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
     package var emaDecay: Double { pow(0.5, Double(batch) / Double(emaHalfLifeImages)) }
 }
 
-/// The settings of the `classifier` stage: the small network whose features and labels judge the images.
+/// The settings of the `classifier` stage: the small network that gives the Fréchet distance and the class agreement.
 package struct ClassifierConfiguration: Sendable, Equatable {
     /// Updates.
     package var steps = 600

@@ -13,8 +13,8 @@ package struct StagePlan: Sendable, Equatable {
         let configuration = kind.configuration
         let isProbe = configuration.run.stopAfter > 0
         let regresses = configuration.distil.regressionWeight > 0
-        let judges = !isProbe && kind.hasClassifier
-        let needsClassifier = judges || regresses && configuration.distil.regressionDistance == .features
+        let measures = !isProbe && kind.hasClassifier
+        let needsClassifier = measures || regresses && configuration.distil.regressionDistance == .features
         var stages: [RunStage] = kind.isPrepared ? [.prepare] : []
         if !configuration.teacher.isGiven { stages.append(.teacher) }
         if needsClassifier { stages.append(.classifier) }

@@ -8,7 +8,7 @@ package struct DataBytes: Sendable, Equatable {
     /// At the peak of the stage `prepare`, when there are no networks yet.
     package let preparing: Int
     /// It knows what the verdict adds after the training. Nil if the data get none.
-    package fileprivate(set) var judging: JudgingPlan?
+    package fileprivate(set) var verdictCost: VerdictCost?
 
     package init(kept: Int = 0, preparing: Int = 0) { (self.kept, self.preparing) = (kept, preparing) }
 }
@@ -17,7 +17,7 @@ extension DataKind {
     /// That of the `examples` that ``open()`` returned, with the verdict on them.
     package func dataBytes(of examples: any ExampleSource) -> DataBytes {
         var bytes = bytes(of: examples)
-        if StagePlan(self).contains(.evaluate) { bytes.judging = try? judgingPlan(of: examples) }
+        if StagePlan(self).contains(.evaluate) { bytes.verdictCost = try? verdictCost(of: examples) }
         return bytes
     }
 }

@@ -32,15 +32,15 @@ package final class Drawing {
     /// A batch of `evaluate.batch` samples, or its beginning.
     ///
     /// Throws: if one is not finite.
-    func images(_ range: Range<Int>) throws(NotFinite) -> Tensor {
+    func samples(_ range: Range<Int>) throws(NotFinite) -> Tensor {
         if let given { return given.samples(range) }
         let first = range.lowerBound
-        if let images = kept[first] { return images.samples(0..<range.count) }
+        if let samples = kept[first] { return samples.samples(0..<range.count) }
         let (whole, start) = (first..<min(condition.count, first + batch), monotonicSeconds())
-        let images = batches.images(whole, of: condition, generate)
+        let samples = batches.images(whole, of: condition, generate)
         secondsPerExample = min(secondsPerExample, (monotonicSeconds() - start) / Double(whole.count))
-        try NotFinite.check(images.elements, count: whole.count, first: first, of: role)
-        if kept.count * images.count < Self.mostKeptNumbers { kept[first] = images }
-        return images.samples(0..<range.count)
+        try NotFinite.check(samples.elements, count: whole.count, first: first, of: role)
+        if kept.count * samples.count < Self.mostKeptNumbers { kept[first] = samples }
+        return samples.samples(0..<range.count)
     }
 }

@@ -1,34 +1,34 @@
 import DMDCommunication
 import DMDCoordination
 package import DMDDiffusion
-import DMDEvaluation
+package import DMDEvaluation
 import DMDFiles
-package import DMDRuns
+import DMDRuns
 package import DMDTensors
 import Foundation
 
-/// The two networks that the evaluation compares. For an image, the teacher needs many network calls, and the student
+/// The two networks that the evaluation compares. For a sample, the teacher needs many network calls, and the student
 /// one or a few.
 package struct GeneratorPair {
     let teacher: FrozenTeacher
     package let student: NetworkWeights
-    package let studentSampler: StudentSampler
-    package let teacherSampler: any TeacherSampler
+    let studentSampler: StudentSampler
+    let teacherSampler: any TeacherSampler
 
-    /// The teacher's images. Its sampler starts from noise number 0, which is standard normal.
-    func teacherImages(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
-        images(with: teacherSampler, condition: condition, noise: noise(0))
+    /// The teacher's samples. Its sampler starts from noise number 0, which is standard normal.
+    func teacherSamples(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
+        samples(with: teacherSampler, condition: condition, noise: noise(0))
     }
 
     /// Those of any sampler, clipped as the student's are.
-    func images(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
+    func samples(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
         teacher.clipped(
             sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition), condition)
     }
 
-    /// The student's images. The first call starts from the same noise. Each further call adds noise with the next
+    /// The student's samples. The first call starts from the same noise. Each further call adds noise with the next
     /// number.
-    func studentImages(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
+    func studentSamples(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
         studentSampler.sample(student, condition: condition, noise: noise)
     }
 }
@@ -38,9 +38,9 @@ package struct GeneratorPair {
 package final class EvaluationStage {
     package let generators: GeneratorPair
     /// What the networks have learnt.
-    package let images: TrainingImages
-    /// The run's classifier; nil if it has none.
-    package let judge: Judge?
+    package let examples: TrainingImages
+    /// Nil if the run has trained no classifier.
+    package let pictureMeasures: PictureMeasures?
     private let configurationYAML: String
     package let samples: SampleWriter
     package let ranks: SharedWork
@@ -51,20 +51,21 @@ package final class EvaluationStage {
     private let place: (index: Int, count: Int)
     /// A task is an example that is drawn or described.
     private var taskCount = 0, tasksDone = 0
-    /// True if copies were found, or if the examples are too few to find any. `report.html` then shows no samples.
-    var samplesMayBeCopies = false
     private static let name = RunStage.evaluate.rawValue
 
     init(
-        _ job: Job, _ generators: GeneratorPair, images: TrainingImages, judge: Judge?, ranks: SharedWork,
+        _ job: Job, _ generators: GeneratorPair, examples: TrainingImages, pictureMeasures: PictureMeasures?,
+        ranks: SharedWork,
         control: any ControlLink, place: (index: Int, count: Int)
     ) {
-        (self.generators, self.images, self.judge, self.ranks) = (generators, images, judge, ranks)
+        (self.generators, self.examples, self.pictureMeasures, self.ranks) = (
+            generators, examples, pictureMeasures, ranks
+        )
         (samples, configuration, configurationYAML) = (SampleWriter(kind: job.kind), job.kind.configuration, job.yaml)
         (self.control, self.place) = (control, place)
     }
 
-    /// True on rank 0, which calls ``finish(_:pictures:)``.
+    /// True on rank 0, which calls ``finish(_:judged:hasCategories:illustrate:)``.
     package var isLead: Bool { control.lead != nil }
 
     func begin(examples tasks: Int) throws {
@@ -84,37 +85,37 @@ package final class EvaluationStage {
     }
 
     /// Lets both generators draw an example for each part of `condition`, from the same noise. Returns the `width` numbers
-    /// of each example, one after the other, the same on all ranks. Collective; it begins the stage, as ``Judging`` does.
-    package func draw(_ condition: Condition, width: Int) throws -> (teacher: [Float], student: [Float]) {
+    /// of each example, one after the other, the same on all ranks. Collective; it begins the stage, as ``JudgedSamples`` does.
+    package func draw(_ condition: Condition, width: Int) throws -> TeacherAndStudent<[Float]> {
         try begin(examples: 2 * condition.count)
         return try rows(of: drawings(condition), count: condition.count, width: width)
     }
 
-    func drawings(_ condition: Condition) -> (teacher: Drawing, student: Drawing) {
+    func drawings(_ condition: Condition) -> TeacherAndStudent<Drawing> {
         let calls = generators.studentSampler.networkCalls
-        return (
-            drawing(condition, with: generators.teacherSampler),
-            Drawing("student", networkCalls: calls, condition, configuration, generate: generators.studentImages)
+        return .init(
+            teacher: drawing(condition, with: generators.teacherSampler),
+            student: Drawing(
+                "student", networkCalls: calls, condition, configuration, generate: generators.studentSamples)
         )
     }
 
     func drawing(_ condition: Condition, with sampler: any TeacherSampler) -> Drawing {
         Drawing("teacher", networkCalls: sampler.networkCalls, condition, configuration) { [generators] in
-            generators.images(with: sampler, condition: $0, noise: $1(0))
+            generators.samples(with: sampler, condition: $0, noise: $1(0))
         }
     }
 
     /// The `width` numbers by which `describe` describes each of the first `count` samples. Collective.
     package func rows(
-        of drawings: (teacher: Drawing, student: Drawing), count: Int, width: Int,
+        of drawings: TeacherAndStudent<Drawing>, count: Int, width: Int,
         describe: (Tensor) -> [Float] = \.elements
-    ) throws -> (teacher: [Float], student: [Float]) {
-        let both = try [drawings.teacher, drawings.student].map { drawing in
-            let described = try rows(count, width: width) { describe(try drawing.images($0)) }
+    ) throws -> TeacherAndStudent<[Float]> {
+        try drawings.map { drawing in
+            let described = try rows(count, width: width) { describe(try drawing.samples($0)) }
             try NotFinite.check(described, count: count, of: drawing.role)
             return described
         }
-        return (both[0], both[1])
     }
 
     /// Rows that the ranks make in turns, with progress. If a batch fails, all ranks try it again, so that all throw. Collective.
@@ -130,74 +131,75 @@ package final class EvaluationStage {
         return rows
     }
 
-    /// Writes `evaluation.json`, `evaluation.txt` and the reports, and completes the stage. Only for rank 0.
-    package func finish(_ result: any EvaluationResult, pictures: () throws -> [ReportContents.Grid] = { [] }) throws {
-        try finish(result, result.summary) { $0.grids = try pictures() }
+    /// The result to which a kind adds its own figures. It has the seed and the network calls, which are 0 for `teacher.samples`.
+    package func newResult() -> EvaluationResult {
+        let calls = TeacherAndStudent<Int?>(
+            teacher: configuration.teacher.samples.isEmpty ? generators.teacherSampler.networkCalls : 0,
+            student: generators.studentSampler.networkCalls)
+        var result = EvaluationResult()
+        result.fields["seed"] = configuration.run.seed
+        result.add("network calls", field: "network_calls", calls) { $0 > 0 ? NumberText.count($0) : "–" }
+        result.introduction =
+            "The student draws \(samples.kind.noun.withArticle) in \(counted(generators.studentSampler.networkCalls, "network call")); "
+            + "its teacher takes \(generators.teacherSampler.networkCalls)."
+        return result
     }
 
-    /// The same for a result with a verdict, which is nil if there were too few examples. `illustrate` adds to the report.
+    /// Writes `evaluation.json`, `evaluation.txt` and the reports, and completes the stage. The verdicts of `judged` join the result,
+    /// and `illustrate` adds to the report. Only for rank 0.
     package func finish(
-        _ result: any EvaluationResult, verdict: Judgement?, hasCategories: Bool = false,
-        illustrate: (inout ReportContents) throws -> Void
+        _ figures: EvaluationResult, judged: JudgedSamples? = nil, hasCategories: Bool = false,
+        illustrate: (inout ReportContents) throws -> Void = { _ in }
     ) throws {
-        var summary = result.summary
-        let noun = samples.kind.noun
-        if let verdict {
-            let run = Judgement.Circumstances(
-                noun: noun, teacherIsGiven: configuration.teacher.isGiven, hasCategories: hasCategories,
-                samplesAreGiven: !configuration.teacher.samples.isEmpty, dataAreSamples: configuration.data.fromTeacher,
-                isGuided: configuration.distil.teacherGuidance > 1)
-            summary.sections = [verdict.verdictSection(noun, caveats: run.caveats), verdict.worthSection(run)]
-            if let section = EarlierVerdicts(in: RunFolderLayout(configuration.run.folder)).section(
-                beside: verdict.student)
-            {
-                summary.sections.append(section)
-            }
-            summary.highlights = verdict.highlights(run)
-            if BestStudent.choosesByTestedExamples(configuration) {
-                summary.remarks.append(
-                    "An earlier version began this run: \(noun.plural) that test the student may also have helped to choose it."
-                )
-            }
-        } else {
-            samplesMayBeCopies = true
-            summary.remarks.append(
-                "There is no verdict: it needs \(Trial.fewestExamples) \(noun.plural) in the data and in evaluate.images."
+        let (folder, noun) = (RunFolderLayout(configuration.run.folder), samples.kind.noun)
+        var result = figures
+        // Too few examples for a verdict are also too few to find copies.
+        var mayBeCopies = judged != nil
+        if let judged { result.set("certificate", judged.certificates) }
+        if let verdicts = judged?.verdicts {
+            var run = RunVerdicts.Circumstances(noun: noun)
+            run.hasCategories = hasCategories
+            run.teacherIsGiven = configuration.teacher.isGiven
+            run.samplesAreGiven = !configuration.teacher.samples.isEmpty
+            run.dataAreSamples = configuration.data.fromTeacher
+            run.isGuided = configuration.distil.teacherGuidance > 1
+            let earlier = EarlierVerdicts(reading: folder.keptRuns.map { ($0.path, $0.evaluation) })
+            result.fields["verdict"] = verdicts
+            result.highlights = verdicts.highlights(run)
+            result.sections = [
+                verdicts.verdictSection(run), verdicts.worthSection(run), earlier.section(beside: verdicts.student),
+            ].compactMap(\.self)
+            mayBeCopies = judged?.copies?.both.contains(where: \.areFound) == true
+        } else if judged != nil {
+            result.remarks.append(
+                "There is no verdict: it needs \(TwoSampleTest.fewestExamples) \(noun.plural) in the data and in evaluate.images."
             )
         }
-        try finish(result, summary, illustrate)
-    }
-
-    private func finish(
-        _ result: any EvaluationResult, _ summary: EvaluationSummary,
-        _ illustrate: (inout ReportContents) throws -> Void
-    ) throws {
-        let folder = RunFolderLayout(configuration.run.folder)
         try AtomicFile.write(result.json, to: folder.evaluation)
-        try AtomicFile.write(summary.text + "\n", to: folder.evaluationTable)
-        for omission in summary.omissions { try control.lead?.notice(omission) }
+        try AtomicFile.write(result.text + "\n", to: folder.evaluationTable)
+        for omission in result.omissions { try control.lead?.notice(omission) }
         try control.lead?.stageFinished(Self.name, step: taskCount)
-        try writeReport(summary, illustrate)
+        try writeReport(result, samplesMayBeCopies: mayBeCopies, illustrate)
     }
 
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It
     /// measures nothing. Collective.
     package func compareDrawings() throws {
-        guard let sheet = try samples.kind.sampleSheet(of: images.source) else { return }
+        guard let sheet = try samples.kind.sampleSheet(of: examples.source) else { return }
         try begin(examples: 2 * sheet.rows.count)
         let pictures = try draw(sheet)
         advance(by: taskCount)
         guard let lead = control.lead else { return }
         try lead.stageFinished(Self.name, step: taskCount)
-        try writeReport(nil) { $0.grids = pictures }
+        try writeReport(nil, samplesMayBeCopies: false) { $0.grids = pictures }
     }
 
     /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results. Collective; only
     /// rank 0 gets them.
     package func draw(_ sheet: SampleSheet) throws -> [ReportContents.Grid] {
         let batch = configuration.evaluate.batch
-        let teacher = try samples.pictures(sheet, batch: batch, ranks, generators.teacherImages).get()
-        let student = try samples.pictures(sheet, batch: batch, ranks, generators.studentImages).get()
+        let teacher = try samples.pictures(sheet, batch: batch, ranks, generators.teacherSamples).get()
+        let student = try samples.pictures(sheet, batch: batch, ranks, generators.studentSamples).get()
         guard isLead else { return [] }
         let kind = samples.kind
         let sheets = [
@@ -217,54 +219,40 @@ package final class EvaluationStage {
             }
     }
 
-    private func writeReport(_ result: EvaluationSummary?, _ illustrate: (inout ReportContents) throws -> Void) throws {
+    private func writeReport(
+        _ result: EvaluationResult?, samplesMayBeCopies: Bool, _ illustrate: (inout ReportContents) throws -> Void
+    ) throws {
         let folder = RunFolderLayout(configuration.run.folder)
         let journal = try Journal.reading(path: folder.journal)
-        var contents = try ReportContents(
-            title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name, result: result,
-            stages: StageTimes.seconds(try journal.runEvents()).map { .init(name: $0.stage, wallSeconds: $0.seconds) },
-            curves: ReportCurves.curves(journal), grids: [], configuration: configurationYAML,
-            facts: [
-                .init(label: "Version", value: "dmd2 \(Version.current)"),
-                .init(label: "Student's weights", value: configuration.evaluate.student.yaml),
-                .init(label: "Ranks", value: String(ranks.communicator.size)),
-                .init(label: "Threads per rank", value: String(configuration.launch.threadsPerRank)),
-                .init(label: "Weights per network", value: String(generators.student.layout.parameterCount)),
-            ],
-            events: try journal.events().map(ReportContents.Event.init))
+        var contents = ReportContents(
+            title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name,
+            configuration: configurationYAML)
+        contents.result = result
+        contents.stages = StageTimes.seconds(try journal.runEvents()).map { ($0.stage, $0.seconds) }
+        contents.curves = try ReportCurves.curves(journal)
+        contents.events = try journal.events().map(\.forReport)
+        contents.facts = [
+            ("Version", "dmd2 \(Version.current)"), ("Student's weights", configuration.evaluate.student.yaml),
+            ("Ranks", String(ranks.communicator.size)),
+            ("Threads per rank", String(configuration.launch.threadsPerRank)),
+            ("Weights per network", String(generators.student.layout.parameterCount)),
+        ]
         try illustrate(&contents)
         try AtomicFile.write(Report.html(contents), to: folder.realExamples)
-        try AtomicFile.write(
-            Report.html(contents.withoutRealExamples(samplesMayBeCopies: samplesMayBeCopies)), to: folder.report)
+        let shared = contents.withoutRealExamples(
+            samplesMayBeCopies: samplesMayBeCopies, wholePage: URL(filePath: folder.realExamples).lastPathComponent)
+        try AtomicFile.write(Report.html(shared), to: folder.report)
     }
 }
 
-extension ReportContents.Event {
-    /// Describes an entry of the journal for people. Times are exact to the second. Stage and step come before the
-    /// other details.
-    fileprivate init(_ record: EventRecord) {
-        let first = ["stage", "step"]
-        let particulars = EventRecord.readable(record.particulars)
-        let others = particulars.keys.filter { !first.contains($0) }.sorted()
-        self.init(
-            time: String(record.timeUTC.prefix(19).replacing("T", with: " ")),
-            name: record.kind.replacing("_", with: " "),
-            details: (first + others).compactMap { key in particulars[key].map { .init(label: key, value: $0) } })
-    }
-}
-
-/// The result of an evaluation: the content of `evaluation.json`, and what people read of it.
-package protocol EvaluationResult: Encodable, Sendable {
-    var summary: EvaluationSummary { get }
-}
-
-extension EvaluationResult {
-    /// The text of `evaluation.json`: keys in snake case and sorted, one per line, and a line end at the end.
-    ///
-    /// Traps: if a figure is not finite.
-    package var json: String {
-        let encoder = JSONEncoder.sorted([.prettyPrinted, .withoutEscapingSlashes])
-        encoder.keyEncodingStrategy = .convertToSnakeCase
-        return encoder.text(of: self) + "\n"
+extension EventRecord {
+    /// This entry of the journal for people. Times are exact to the second. Stage and step come before the other details.
+    fileprivate var forReport: ReportContents.Event {
+        let (first, details) = (["stage", "step"], Self.readable(particulars))
+        let keys = first + details.keys.filter { !first.contains($0) }.sorted()
+        return (
+            String(timeUTC.prefix(19).replacing("T", with: " ")), kind.replacing("_", with: " "),
+            keys.compactMap { key in details[key].map { (key, $0) } }
+        )
     }
 }

@@ -28,39 +28,33 @@ package struct InLoopEvaluation {
 /// Measures the student at checkpoints, as often as `evaluate.everyStudentUpdates` says.
 final class InLoopMeasurement {
     private let stage: DistillationStage
-    private let judge: Judge
-    private let images: TrainingImages
+    private let measures: PictureMeasures
+    private let examples: TrainingImages
     private let ranks: SharedWork
     private var schedule: InLoopEvaluation
-    private var dataStatistics: FeatureStatistics?
 
     /// Create it once `stage` has the state that it goes on from.
-    init(of stage: DistillationStage, judge: Judge, images: TrainingImages, ranks: SharedWork) {
-        (self.stage, self.judge, self.images, self.ranks) = (stage, judge, images, ranks)
+    init(of stage: DistillationStage, measures: PictureMeasures, examples: TrainingImages, ranks: SharedWork) {
+        (self.stage, self.measures, self.examples, self.ranks) = (stage, measures, examples, ranks)
         schedule = InLoopEvaluation(
             every: ranks.configuration.evaluate.everyStudentUpdates, goingOnFrom: stage.studentUpdates)
     }
 
     /// Returns the figures on rank 0 if a measurement is due, and otherwise nothing. `report` is called after each batch of
-    /// images. Collective.
+    /// samples. Collective.
     func figures(_ steps: StageSteps, isLast: Bool, report: () -> Void) throws -> [(name: String, value: Double)] {
         guard schedule.isDue(atCheckpointWith: stage.studentUpdates, isLast: isLast) else { return [] }
         let (configuration, student) = (ranks.configuration, try steps.result())
         let labels = requestedClasses(
-            configuration.evaluate.inLoopImages, like: images.source.labels, classes: configuration.network.classes)
+            configuration.evaluate.inLoopImages, like: examples.source.labels, classes: configuration.network.classes)
         let rows = try ranks.drawnRows(
-            Condition(labels: labels), width: judge.generatedWidth, judge.describeGenerated, report: report
+            Condition(labels: labels), width: measures.width, measures.describe, report: report
         ) { stage.sampler.sample(student, condition: $0, noise: $1) }
-        let generated = DescribedImages(labels: labels, rows: rows, judge: judge)
-        let statistics = try dataStatistics ?? judge.describeData(images, ranks).statistics
-        dataStatistics = statistics
-        let pretrainedDistance = try judge.pretrainedDistance(of: rows, to: images, ranks)
+        let figures = try measures.figures(of: rows, labels: labels)
         guard ranks.communicator.rank == 0 else { return [] }
-        let hasDistance = MissingFigures.distance(real: images.count, drawn: labels.count) == nil
-        return
-            (hasDistance
-            ? [(CheckpointStore.distanceKey, try FrechetDistance.between(statistics, generated.statistics))] : [])
-            + (generated.generatedAgreement.map { [("class_agreement", $0)] } ?? [])
-            + (pretrainedDistance.map { [(PretrainedJudge.metric, $0)] } ?? [])
+        return [
+            (CheckpointStore.distanceKey, figures.frechetDistance), ("class_agreement", figures.classified.agreement),
+            (PictureMeasures.dinov2Metric, figures.dinov2Distance),
+        ].compactMap { name, value in value.map { (name, $0) } }
     }
 }

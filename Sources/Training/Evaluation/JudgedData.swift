@@ -1,18 +1,17 @@
 package import DMDDiffusion
 package import DMDEvaluation
 package import DMDFiles
-import DMDModels
 import DMDPublished
 package import DMDTensors
 
 /// The real examples with which a verdict compares samples. Each has a *place*, from 0, and the sample of this place has its
 /// conditions. An *index* is the number of an example in the data.
 package protocol JudgedData {
-    var examiner: Examiner { get }
+    var reader: EvidenceReader { get }
     /// The index of the example in each place.
     var indices: [Int] { get }
     /// The places whose examples may test the judges. None of them has helped to choose the student.
-    var certifyingPlaces: [Int] { get }
+    var testingPlaces: [Int] { get }
     /// The indices among which copies are sought, and others, which show how near an example comes to them by chance.
     var originals: (searched: [Int], others: [Int]) { get }
     /// The samples of so many first places may be searched for copies. By default all.
@@ -29,7 +28,7 @@ package protocol JudgedData {
     func values(of samples: Tensor, byStudent: Bool, _ range: Range<Int>, among places: [Int]) throws -> [[Double]]
 
     /// Such values with their observables and conditions. `origin` names them in an error, as in "the student".
-    func example(_ values: [Double], at place: Int, of origin: String) throws -> Examiner.Example
+    func example(_ values: [Double], at place: Int, of origin: String) throws -> EvidenceReader.Example
 
     /// The numbers in which copies are sought, `[N, numbers]`: those of real examples, and of the samples of the first places.
     func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor
@@ -41,16 +40,14 @@ extension JudgedData {
     package var searchableCount: Int { indices.count }
 }
 
-extension GridLayout {
-    init?(_ shape: ExampleShape) { self.init(sizes: shape.gridSizes, channels: shape.channelPlaces) }
-}
-
-extension Examiner {
-    /// The examiner that looks at pictures and maps through the ResNet too.
-    package init(names: [String], shape: ExampleShape?, sample: [Example]) throws {
+extension EvidenceReader {
+    /// The reader that looks at pictures and maps through the ResNet too.
+    package static func withResNet(names: [String], shape: ExampleShape?, grouping: Grouping?, sample: [Example]) throws
+        -> Self
+    {
         let network = shape?.gridSizes.count == 2 ? try ResNet18() : nil
-        self.init(
-            names: names, grid: shape.flatMap { GridLayout($0) }, sample: sample,
+        return Self(
+            names: names, shape: shape, grouping: grouping, sample: sample,
             features: network.map { (ResNet18.featureCount, $0.features) })
     }
 }

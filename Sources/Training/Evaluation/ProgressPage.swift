@@ -1,3 +1,4 @@
+import DMDEvaluation
 import DMDFiles
 import DMDRuns
 import Foundation
@@ -18,8 +19,8 @@ struct ProgressPage {
         guard let curves = try? ReportCurves.curves(Journal.reading(path: folder.journal)) else { return }
         var contents = ReportContents(
             title: "\(run.name): \(isLast ? "stopped" : "training") at step \(step) of \(stage)", runName: run.name,
-            result: nil,
-            stages: [], curves: curves, grids: [], configuration: job.yaml, facts: [], events: [])
+            configuration: job.yaml)
+        contents.curves = curves
         contents.privacyNote = "These are the curves so far. Samples and the verdict follow when the run has ended."
         try? AtomicFile.write(Report.html(contents), to: folder.report)
     }

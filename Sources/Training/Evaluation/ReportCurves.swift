@@ -1,5 +1,5 @@
 import DMDCoordination
-import DMDPublished
+import DMDEvaluation
 import DMDRuns
 
 /// The curves of the report, made from the metrics in the journal.
@@ -51,7 +51,7 @@ enum ReportCurves {
             series: [("frechet_distance", "distance")]),
         Plan(
             title: "Distillation: the student's distance in DINOv2's features", stage: "distil", scale: .logarithmic,
-            series: [(PretrainedJudge.metric, "distance")]),
+            series: [(PictureMeasures.dinov2Metric, "distance")]),
         Plan(
             title: "Distillation: class agreement of the student", stage: "distil", scale: .linear,
             series: [("class_agreement", "agreement")]),
@@ -63,9 +63,7 @@ enum ReportCurves {
             try ReportContents.Curve(
                 title: plan.title, scale: plan.scale,
                 series: plan.series.map { metric, name in
-                    try .init(
-                        name: name,
-                        points: journal.metric(metric, stage: plan.stage).map { (x: Double($0.step), y: $0.value) })
+                    (name, try journal.metric(metric, stage: plan.stage).map { (x: Double($0.step), y: $0.value) })
                 })
         }
         return try (curves + [ratio(journal)]).filter { !$0.series.allSatisfy(\.points.isEmpty) }
@@ -81,6 +79,6 @@ enum ReportCurves {
         }
         return ReportContents.Curve(
             title: "Distillation: critic updates per student update", scale: .linear,
-            series: [.init(name: "ratio", points: segments.count > 1 ? corners : [])])
+            series: [(name: "ratio", points: segments.count > 1 ? corners : [])])
     }
 }

@@ -2,9 +2,10 @@ import DMDCommunication
 import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
+package import DMDEvaluation
 package import DMDFiles
 import DMDModels
-package import DMDRuns
+import DMDRuns
 import DMDTensors
 import Foundation
 

@@ -15,7 +15,7 @@ package struct SharedWork {
     /// Returns `count` rows of `width` values, the same on all ranks. `report` is called for every batch, also for those
     /// that other ranks make. Collective.
     package func rows(
-        _ count: Int, width: Int, batch: Int? = nil, report: (_ images: Int) -> Void = { _ in },
+        _ count: Int, width: Int, batch: Int? = nil, report: (_ examples: Int) -> Void = { _ in },
         make: (Range<Int>) throws -> [Float]
     ) throws -> [Float] {
         let size = batch ?? configuration.evaluate.batch
@@ -32,21 +32,11 @@ package struct SharedWork {
         return rows
     }
 
-    /// A result that one rank has computed.
-    package struct Test<Outcome: Codable> {
-        fileprivate let communicator: any Communicator, rank: Int
-        fileprivate let outcome: Outcome?
-
-        /// The result, on all ranks. Collective.
-        package func get() throws -> Outcome {
-            try communicator.broadcast(value: outcome.map { [$0] } ?? [], from: rank)[0]
-        }
-    }
-
-    /// Computes a result on the rank whose `turn` it is, while the others go on. So begin all tests before you get one.
-    package func test<Outcome>(_ turn: Int, _ compute: () throws -> Outcome) rethrows -> Test<Outcome> {
-        let rank = turn % communicator.size
-        return Test(communicator: communicator, rank: rank, outcome: rank == communicator.rank ? try compute() : nil)
+    /// Computes a result for each item. The ranks take the items in turns, and all get all results. Collective.
+    package func map<Item, Outcome: Codable>(_ items: [Item], _ compute: (Item) throws -> Outcome) throws -> [Outcome] {
+        let ranks = items.indices.map { $0 % communicator.size }
+        let computed = try zip(items, ranks).map { $1 == communicator.rank ? [try compute($0)] : [] }
+        return try zip(computed, ranks).map { try communicator.broadcast(value: $0, from: $1)[0] }
     }
 
     /// Draws an example for each part of `condition`, and returns the `width` numbers by which `describe` describes each.

@@ -25,39 +25,27 @@ package final class BestStudent {
     package static let comparisons = 10
     private static let groups = 8
 
-    /// True for a run that a version up to 0e29875 began. It goes on to compare with held-out examples, or with all pictures.
-    static func choosesByTestedExamples(_ settings: RunConfiguration) -> Bool {
-        settings.distil.keepsBest && settings.run.defaults <= 5
-    }
-
     /// The training examples that students are compared with. Half are left for the verdict, in case that none are held out.
-    package static func choosingExamples(of images: TrainingImages, _ settings: RunConfiguration) -> [Int] {
+    package static func choosingExamples(of examples: TrainingImages, _ settings: RunConfiguration) -> [Int] {
         guard settings.distil.keepsBest else { return [] }
-        return images.indices(0..<min(sampleCount(images, settings), max(2, images.count / 2)))
+        return examples.indices(0..<min(sampleCount(examples, settings), max(2, examples.count / 2)))
     }
 
-    private static func sampleCount(_ images: TrainingImages, _ settings: RunConfiguration) -> Int {
-        let most = settings.mostSampledExamples(width: images.source.elementCount + settings.network.numberCount)
+    private static func sampleCount(_ examples: TrainingImages, _ settings: RunConfiguration) -> Int {
+        let most = settings.mostSampledExamples(width: examples.source.elementCount + settings.network.numberCount)
         return max(2 * groups, min(most, settings.evaluate.inLoopImages))
     }
 
     /// Create it once `stage` has the state that it goes on from. `learnt` are the training examples; `observables` give the units.
     init(
-        of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingImages, _ kind: any DataKind,
-        ranks: SharedWork
+        of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingImages, ranks: SharedWork
     ) throws {
         let (settings, count) = (ranks.configuration, Self.sampleCount(learnt, ranks.configuration))
-        var (images, chosen) = (learnt, Self.choosingExamples(of: learnt, settings))
-        if Self.choosesByTestedExamples(settings) {
-            images = TrainingImages(
-                try kind.heldOut(beside: learnt.source) ?? learnt.source, seed: settings.run.seed)
-            chosen = images.indices(0..<min(count, images.count))
-        }
-        let (examples, known) = try images.gather(chosen)
+        let (examples, known) = try learnt.gather(Self.choosingExamples(of: learnt, settings))
         real = observables.withDecorrelated(observables.rows(of: examples, known))
         // Against themselves, the N rows have 2 d (N - 1) / N - d, where d is that term.
         distanceWithinData = energyDistance(real, to: real).loss / max(0.5, 1 - 2 / Float(real.shape[0]))
-        condition = try images.condition(ofSamples: Array(0..<count))
+        condition = try learnt.condition(ofSamples: Array(0..<count))
         (self.stage, self.observables, self.ranks, seenUpdates) = (stage, observables, ranks, stage.studentUpdates)
         interval = max(1, settings.distil.studentUpdates / Self.comparisons)
     }

@@ -3,7 +3,8 @@ import DMDDiffusion
 package import DMDEvaluation
 package import DMDTensors
 
-/// Trains the classifier whose features and decisions judge the images, on all but the held-out ones.
+/// Teaches a small network the classes of the pictures, on all but the held-out ones. Its features give the Fréchet distance, and
+/// its decisions the class agreement (``PictureMeasures``).
 package final class ClassifierStage: TrainingStage {
     package let name = "classifier"
     package let goal: StageDeclaration.Goal

@@ -108,10 +108,10 @@ package final class Worker {
         try tryOwnFeatures(images, factory)
         guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
 
-        var judge: Judge?
+        var measures: PictureMeasures?
         if plan.contains(.classifier) {
-            judge = try trainJudge(images, factory)
-            guard judge != nil else { return .stopped }
+            measures = try trainClassifier(images, factory)
+            guard measures != nil else { return .stopped }
         }
 
         // The student may learn captions without pictures.
@@ -130,14 +130,14 @@ package final class Worker {
 
         let distillation = try factory.distillation(
             of: teacher.trained, from: start.take(), practised,
-            regression: pairs.map { .init(pairs: $0, distance: imageDistance(judge)) })
+            regression: pairs.map { .init(pairs: $0, distance: imageDistance(measures)) })
         let student = try complete(distillation, bindings: bindings) {
             var watch = Watch(
-                measurement: judge.map {
-                    InLoopMeasurement(of: distillation, judge: $0, images: images, ranks: sharedWork)
+                measurement: measures.map {
+                    InLoopMeasurement(of: distillation, measures: $0, examples: images, ranks: sharedWork)
                 })
             if configuration.distil.keepsBest, let observables = distillation.observables {
-                watch.best = try BestStudent(of: distillation, observables, learnt: images, kind, ranks: sharedWork)
+                watch.best = try BestStudent(of: distillation, observables, learnt: images, ranks: sharedWork)
             }
             return watch
         }
@@ -149,7 +149,7 @@ package final class Worker {
                 teacherSampler: configuration.teacherSampler)
             try kind.evaluate(
                 EvaluationStage(
-                    job, generators, images: images, judge: judge, ranks: sharedWork, control: control,
+                    job, generators, examples: images, pictureMeasures: measures, ranks: sharedWork, control: control,
                     place: (index(of: RunStage.evaluate.rawValue), stageCount)))
         }
         return .finished
@@ -173,18 +173,20 @@ package final class Worker {
         return (trained, FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained))
     }
 
-    /// Trains the classifier that judges images. Nil if the run was stopped on the way.
-    private func trainJudge(_ images: TrainingImages, _ factory: StageFactory) throws -> Judge? {
+    /// Trains the classifier that measures pictures. Nil if the run was stopped on the way.
+    private func trainClassifier(_ images: TrainingImages, _ factory: StageFactory) throws -> PictureMeasures? {
         let (training, heldOut) = images.splitForClassifier(seed: seed)
         let stage = factory.classifier(training)
-        return try complete(stage).map { try Judge(stage.classifier, $0, heldOut: heldOut, configuration) }
+        return try complete(stage).map {
+            try PictureMeasures(stage.classifier, $0, data: images, heldOut: heldOut, ranks: sharedWork)
+        }
     }
 
     /// The distance of the regression loss.
-    private func imageDistance(_ judge: Judge?) -> ImageDistance {
-        guard let judge, configuration.distil.regressionDistance == .features else { return meanSquaredDistance }
+    private func imageDistance(_ measures: PictureMeasures?) -> ImageDistance {
+        guard let measures, configuration.distil.regressionDistance == .features else { return meanSquaredDistance }
         return { images, targets in
-            featureDistance(images, targets) { judge.classifier.features($0, .frozen(judge.weights)) }
+            featureDistance(images, targets) { measures.classifier.features($0, .frozen(measures.weights)) }
         }
     }
 

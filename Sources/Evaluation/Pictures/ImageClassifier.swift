@@ -1,8 +1,8 @@
 package import DMDTensors
 import Glibc
 
-/// A small convolutional network that judges images. The Fréchet distance compares its features, and class agreement
-/// counts its predictions. It is made for digits, but also reads other small images.
+/// A small convolutional network that names the class of an image. The Fréchet distance compares its features, and class
+/// agreement counts its predictions. It is made for digits, but also reads other small images.
 ///
 /// Convolutions with stride 2 reduce the image to at most 4x4 pixels. One linear layer computes the features, another
 /// the classes:
@@ -71,13 +71,16 @@ package struct ImageClassifier: Sendable {
         weights.compute("logits", [images]) { [logitLayer(features($0[0], in: $1), $1)] }[0]
     }
 
-    /// Features and logits of images as plain rows, `[N, 64]` and `[N, classes]`, for statistics; nothing is recorded.
-    package func describe(_ images: Tensor, _ weights: NetworkWeights) -> (features: [Float], logits: [Float]) {
+    /// The numbers by which ``describe(_:_:)`` describes an image.
+    package var descriptionWidth: Int { Self.featureCount + classes }
+
+    /// A row for each image, with its features and then its logits. Nothing is recorded.
+    package func describe(_ images: Tensor, _ weights: NetworkWeights) -> [[Float]] {
         let results = BoundWeights.frozen(weights).compute("description", [Variable(images)]) { images, weights in
             let features = features(images[0], in: weights)
             return [features, logitLayer(features, weights)]
         }
-        return (results[0].value.elements, results[1].value.elements)
+        return zip(results[0].value.rows, results[1].value.rows).map(+)
     }
 }
 
@@ -115,17 +118,4 @@ package struct CrossEntropy {
         self.gradient = gradient
         self.correctCount = correctCount
     }
-}
-
-/// The share of images whose largest logit is that of the requested class; on a tie, the lowest class wins. 0 without images.
-///
-/// Shape: logits `[N, classes]`, row-major.
-package func classAgreement(requested: [Int], logits: [Float]) -> Double {
-    let classes = logits.count / max(1, requested.count)
-    precondition(logits.count == classes * requested.count, "classAgreement: each image needs a row of logits")
-    precondition(requested.allSatisfy((0..<classes).contains), "classAgreement: a requested class has no logit")
-    let agreeing = requested.enumerated().count { image, label in
-        (0..<classes).max { logits[image * classes + $0] < logits[image * classes + $1] } == label
-    }
-    return Double(agreeing) / Double(max(1, requested.count))
 }

@@ -1,3 +1,4 @@
+import DMDCommunication
 import DMDDatasets
 package import DMDDiffusion
 package import DMDEvaluation
@@ -6,13 +7,17 @@ import DMDModels
 import DMDRuns
 import DMDTensors
 
-/// Takes the samples of student and teacher before the judges. All of it is collective, and all ranks get the same results.
-package final class Judging {
-    package let drawings: (teacher: Drawing, student: Drawing)
+/// The samples of student and teacher, and the verdicts on them. The ranks share the work, and all get the same results.
+package final class JudgedSamples {
+    package let drawings: TeacherAndStudent<Drawing>
     /// The evidence of each place.
-    package private(set) var real: [Evidence] = [], teacher: [Evidence] = [], student: [Evidence] = []
-    /// Some of the student's samples and their nearest training examples, once ``copies()`` has searched.
+    package private(set) var real: [Evidence] = [], drawn = TeacherAndStudent<[Evidence]>(teacher: [], student: [])
+    /// Nil if the data have a single example.
+    package private(set) var copies: TeacherAndStudent<Copies>?
+    /// On rank 0, some of the student's samples and their nearest training examples.
     package private(set) var neighbours: [(sample: [Double], original: [Double])] = []
+    /// Nil if there are too few examples. A kind of data may add what its own tests find.
+    package var verdicts: RunVerdicts?
 
     private let stage: EvaluationStage, data: any JudgedData
     /// The time in which an example gets from the networks' numbers to those of the data.
@@ -22,34 +27,36 @@ package final class Judging {
     private var configuration: RunConfiguration { ranks.configuration }
     private var places: [Int] { Array(data.indices.indices) }
 
-    /// Begins the stage, and draws. `condition` begins with that of the data's places, and may go on for the kind's own figures.
+    /// Begins the stage, draws and judges. `condition` begins with that of the data's places, and may go on for the kind's own
+    /// figures. Collective.
     package init(_ stage: EvaluationStage, _ data: any JudgedData, condition: Condition) throws {
         (self.stage, self.data, drawings) = (stage, data, stage.drawings(condition))
         drawings.teacher.given = data.givenSamples
-        let (count, fewer) = (data.indices.count, JudgingPlan.comparedCount(of: data.indices.count))
+        let (count, fewer) = (data.indices.count, RunVerdicts.comparedCount(of: data.indices.count))
         try stage.begin(examples: 3 * count + 2 * condition.count + configuration.fewStepSamplers.count * fewer)
         // Files of arrays are often compressed in large pieces.
-        let batch = max(1, min(500, (1 << 22) / stage.images.source.elementCount))
+        let batch = max(1, min(500, (1 << 22) / stage.examples.source.elementCount))
         real = try evidence(at: places, of: "the data", batch: batch) {
             try data.values(ofExamples: Array(data.indices[$0]))
         }
-        teacher = try evidence(of: drawings.teacher, at: places)
-        student = try evidence(of: drawings.student, at: places)
+        drawn = try drawings.map { try evidence(of: $0, at: places) }
+        copies = try searchForCopies()
+        verdicts = try judge()
     }
 
     private func evidence(
         at places: [Int], of origin: String, batch: Int? = nil, values: (Range<Int>) throws -> [[Double]]
     ) throws -> [Evidence] {
-        let rows = try stage.rows(places.count, width: data.examiner.width, batch: batch) { range in
+        let rows = try stage.rows(places.count, width: data.reader.width, batch: batch) { range in
             let examples = try zip(values(range), places[range]).map { try data.example($0, at: $1, of: origin) }
-            return data.examiner.rows(of: examples, numbers: places[range])
+            return data.reader.rows(of: examples, numbers: places[range])
         }
-        return data.examiner.evidence(in: rows)
+        return data.reader.evidence(in: rows)
     }
 
     private func evidence(of drawing: Drawing, at places: [Int]) throws -> [Evidence] {
         try evidence(at: places, of: "the " + drawing.role) { range in
-            let (samples, start) = (try drawing.images(range), monotonicSeconds())
+            let (samples, start) = (try drawing.samples(range), monotonicSeconds())
             defer { decodingSeconds = min(decodingSeconds, (monotonicSeconds() - start) / Double(range.count)) }
             return try data.values(of: samples, byStudent: drawing === drawings.student, range, among: places)
         }
@@ -57,7 +64,7 @@ package final class Judging {
 
     // MARK: - Verdicts
 
-    /// The places of a trial in random order, the tested ones first.
+    /// The places of a test in random order, the tested ones first.
     private struct Order {
         let tested: [Int], learnt: [Int]
 
@@ -71,15 +78,18 @@ package final class Judging {
                 places[SampleOrder(seed: configuration.run.seed, count: places.count).sample(at: $0).index]
             }
         }
-        let tested = Array(shuffled(data.certifyingPlaces).prefix(real.count / 3))
+        let tested = Array(shuffled(data.testingPlaces).prefix(real.count / 3))
         return Order(tested: tested, learnt: shuffled(Set(places).subtracting(tested).sorted()))
     }
 
-    /// Nil if there are too few examples.
-    package func judgement(copies: (teacher: Copies, student: Copies)?) throws -> Judgement? {
+    private func test(of samples: [Evidence], against others: [Evidence], _ order: Order) -> TwoSampleTest {
+        TwoSampleTest(data.reader, real: order(others), samples: samples, testedCount: order.tested.count)
+    }
+
+    private func judge() throws -> RunVerdicts? {
         let order = order
-        guard real.count >= Trial.fewestExamples, !order.tested.isEmpty else { return nil }
-        let fewer = JudgingPlan.comparedCount(of: real.count)
+        guard real.count >= TwoSampleTest.fewestExamples, !order.tested.isEmpty else { return nil }
+        let fewer = RunVerdicts.comparedCount(of: real.count)
         let tested = Array(order.tested.prefix(max(fewer / 2, fewer - order.learnt.count)))
         let short =
             fewer == real.count
@@ -87,39 +97,40 @@ package final class Judging {
         // Nobody knows what given samples have cost, so the run's own sampler stands in this comparison.
         let full =
             try data.givenSamples == nil
-            ? (drawings.teacher, short(teacher)) : best(of: [configuration.teacherSampler], at: short.places)
+            ? (drawings.teacher, short(drawn.teacher)) : best(of: [configuration.teacherSampler], at: short.places)
         let rivals =
-            try [(drawings.student, short(student))]
+            try [(drawings.student, short(drawn.student))]
             + configuration.fewStepSamplers.compactMap { try best(of: $0, at: short.places) }
             + [full].compactMap(\.self)
 
-        func trial(_ samples: [Evidence], _ order: Order) -> Trial {
-            Trial(data.examiner, real: order(real), samples: samples, testedCount: order.tested.count)
-        }
-        func verdict(_ trial: Trial) -> Verdict { trial.verdict(seed: configuration.run.seed) { stage.advance(by: 0) } }
-        let main = [trial(order(student), order), trial(order(teacher), order)]
-        let whole = (main + [main[0].ofRealExamples]).enumerated().map { turn, trial in
-            ranks.test(turn) { verdict(trial).adding(differences: trial.differences()) }
-        }
-        let compared = rivals.enumerated().map { turn, rival in ranks.test(3 + turn) { verdict(trial(rival.1, short)) }
-        }
+        let main = drawn.map { test(of: order($0), against: real, order) }
+        let whole = [main.student, main.teacher, main.student.ofRealExamples]
         let isGuided = configuration.evaluate.teacherGuidance > 1 && configuration.distil.teacherGuidance > 1
-        let guided = ranks.test(3 + rivals.count) {
-            isGuided
-                ? verdict(
-                    Trial(data.examiner, real: order(teacher), samples: order(student), testedCount: order.tested.count)
-                )
-                : nil
+        let guided = isGuided ? [test(of: order(drawn.student), against: drawn.teacher, order)] : []
+        let tests = whole + rivals.map { test(of: $0.1, against: real, short) } + guided
+        let found = try ranks.map(Array(tests.enumerated())) { number, test in
+            test.verdict(seed: configuration.run.seed) { stage.advance(by: 0) }
+                .adding(differences: number < whole.count ? test.differences() : [])
         }
-        return try Judgement(
-            student: whole[0].get().adding(differences: copies?.student.differences ?? []),
-            teacher: whole[1].get().adding(differences: copies?.teacher.differences ?? []), otherData: whole[2].get(),
-            examples: real.count, copies: copies?.student,
-            comparison: zip(rivals.map(\.0), compared).map {
-                try .init(
-                    role: $0.role, networkCalls: $0.networkCalls, verdict: $1.get(),
+        var verdicts = RunVerdicts(
+            student: found[0], teacher: found[1], otherData: found[2], examples: real.count, copies: copies?.student,
+            comparison: zip(rivals.map(\.0), found[whole.count...]).map {
+                .init(
+                    role: $0.role, networkCalls: $0.networkCalls, verdict: $1,
                     secondsPerExample: $0.secondsPerExample + decodingSeconds)
-            }, againstGuidedTeacher: guided.get())
+            }, againstGuidedTeacher: isGuided ? found.last : nil)
+        if let copies { verdicts.add(differences: copies.map(\.differences)) }
+        return verdicts
+    }
+
+    /// The verdicts in the fields of `certificate`.
+    var certificates: TeacherAndStudent<Certificate?> {
+        guard let verdicts else { return .init(teacher: nil, student: nil) }
+        let order = order
+        return .init(
+            zip([verdicts.teacher, verdicts.student], drawn.both).map {
+                Certificate($0, otherData: verdicts.otherData, of: test(of: order($1), against: real, order))
+            })
     }
 
     /// The teacher's samples with the sampler whose first ones are nearest to the data. Nil if they are not finite, which so few
@@ -132,19 +143,21 @@ package final class Judging {
                 ?? .infinity
         }
         // Ranks on other processors round differently, and all must decide alike.
-        let choice = try ranks.test(0) { distances.indices.min { distances[$0] < distances[$1] } ?? 0 }.get()
+        let choice = try ranks.communicator.broadcast(
+            value: distances.indices.min { distances[$0] < distances[$1] } ?? 0)
         return try? (drawings[choice], evidence(of: drawings[choice], at: places))
     }
 
     // MARK: - Copies
 
-    /// Looks for training examples among up to 1,000 samples of each generator. Nil if the data have a single example.
-    package func copies() throws -> (teacher: Copies, student: Copies)? {
-        let (width, (searched, others)) = (stage.images.source.elementCount, data.originals)
-        let count = JudgingPlan.searchedCount(of: data.searchableCount, width: width)
+    /// Looks for training examples among up to 1,000 samples of each generator.
+    private func searchForCopies() throws -> TeacherAndStudent<Copies>? {
+        let (width, (searched, others)) = (stage.examples.source.elementCount, data.originals)
+        let count = VerdictCost.searchedCount(of: data.searchableCount, width: width)
         guard !searched.isEmpty, !others.isEmpty, count > 0 else { return nil }
-        let drawn = try stage.rows(of: drawings, count: count, width: width)
-        let samples = [drawn.teacher, drawn.student].map { Tensor($0, Shape(count, width)) }
+        let samples = try stage.rows(of: drawings, count: count, width: width).both.map {
+            Tensor($0, Shape(count, width))
+        }
         // A network that has learnt more examples than these has no room to remember them.
         let originals = searched.spread(atMost: min(50_000, max(1000, (1 << 26) / width)))
         let sets =
@@ -167,8 +180,6 @@ package final class Judging {
                 try data.values(ofExamples: [originals[nearest[1][place].place]])[0]
             )
         }
-        let copies = nearest.prefix(2).map { Copies($0, heldOut: nearest[2], compared: originals.count) }
-        if copies.contains(where: \.areFound) { stage.samplesMayBeCopies = true }
-        return (copies[0], copies[1])
+        return TeacherAndStudent(nearest).map { Copies($0, heldOut: nearest[2], compared: originals.count) }
     }
 }

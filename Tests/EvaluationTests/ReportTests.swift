@@ -1,22 +1,21 @@
-import DMDRuns
+import DMDEvaluation
 import Testing
 
 /// A page with every section, all of whose texts are `text`.
 private func page(_ text: String = "plain", curves: [ReportContents.Curve] = []) -> String {
-    let result = EvaluationSummary(
-        table: [["", "images"], ["student", "5,000"]], highlights: [.init("35×", "fewer network calls")], note: text)
-    return Report.html(
-        ReportContents(
-            title: text, runName: text, result: result,
-            stages: [.init(name: text, wallSeconds: 187)], curves: curves,
-            grids: [.init(caption: text, png: [1, 2, 3])], configuration: text,
-            facts: [.init(label: text, value: text)],
-            events: [.init(time: text, name: text, details: [.init(label: text, value: text)])]))
+    var result = EvaluationResult()
+    result.addColumn("images", [.student: "5,000"])
+    (result.highlights, result.note) = ([.init("35×", "fewer network calls")], text)
+    var contents = ReportContents(title: text, runName: text, configuration: text)
+    (contents.result, contents.curves) = (result, curves)
+    (contents.stages, contents.grids) = ([(text, 187)], [.init(caption: text, png: [1, 2, 3])])
+    (contents.facts, contents.events) = ([(text, text)], [(text, text, [(text, text)])])
+    return Report.html(contents)
 }
 
 private func line(_ count: Int, scale: ReportContents.Curve.Scale = .linear) -> ReportContents.Curve {
     let points = (0..<count).map { (x: Double($0), y: Double($0 + 1)) }
-    return .init(title: "loss", scale: scale, series: [.init(name: "critic", points: points)])
+    return .init(title: "loss", scale: scale, series: [(name: "critic", points: points)])
 }
 
 @Test("Text in a report cannot become markup")
@@ -28,7 +27,7 @@ func escapedTexts() {
             .init(
                 title: hostile, horizontal: hostile,
                 series: [
-                    .init(name: hostile, points: [(0, 1), (1, 2)])
+                    (name: hostile, points: [(0, 1), (1, 2)])
                 ])
         ])
     #expect(!text.contains("<script"))
@@ -48,11 +47,7 @@ func selfContained() {
 
 @Test("An empty list leaves out its section")
 func emptyReport() {
-    let text = Report.html(
-        ReportContents(
-            title: "Run", runName: "digits", result: nil, stages: [], curves: [], grids: [],
-            configuration: "",
-            facts: [], events: []))
+    let text = Report.html(ReportContents(title: "Run", runName: "digits", configuration: ""))
     #expect(!text.contains("<h2>") && !text.contains("Optional"))
 }
 
@@ -79,7 +74,7 @@ func summarisedCurves() {
 @Test("Points that cannot be drawn are left out, even if none remains")
 func undrawablePoints() {
     let points = [(x: 0.0, y: Double.nan), (x: 1, y: -1), (x: 2, y: .infinity), (x: 3, y: 0)]
-    let curve = ReportContents.Curve(title: "loss", scale: .logarithmic, series: [.init(name: "a", points: points)])
+    let curve = ReportContents.Curve(title: "loss", scale: .logarithmic, series: [(name: "a", points: points)])
     let text = page(curves: [curve])
     #expect(text.contains("no points yet"))
     #expect(!page(curves: [curve, line(20)]).contains("nan"))
@@ -95,7 +90,7 @@ func undrawablePoints() {
         (7, 7, .linear, ["2", "4", "6", "8", "10", "12"]),
     ])
 func roundTicks(low: Double, high: Double, scale: ReportContents.Curve.Scale, expected: [String]) {
-    let series = ReportContents.Curve.Series(name: "a", points: [(0, low), (1, high)])
+    let series: ReportContents.Curve.Series = (name: "a", points: [(0, low), (1, high)])
     let text = page(curves: [.init(title: "loss", scale: scale, series: [series])])
     let marked = text.matches(of: /text-anchor="end">([^<]+)</).map { String($0.1) }
     #expect(marked == expected)

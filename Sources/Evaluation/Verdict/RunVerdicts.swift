@@ -1,18 +1,21 @@
-import DMDCoordination
-package import DMDEvaluation
+package import DMDCoordination
 import DMDFiles
-import DMDRuns
 
 /// The verdicts of a run, and whether the distillation was worth it: `verdict` in `evaluation.json`.
-package struct Judgement: Codable, Sendable, Equatable {
+package struct RunVerdicts: Encodable, Sendable {
     /// A way to make samples.
-    package struct Generator: Codable, Sendable, Equatable {
+    package struct Generator: Encodable, Sendable {
         /// `student` or `teacher`.
         package let role: String
         package let networkCalls: Int
         package let verdict: Verdict
         /// On one rank. It stays out of `evaluation.json`, which is the same whenever a run is repeated.
-        var secondsPerExample = 0.0
+        let secondsPerExample: Double
+
+        package init(role: String, networkCalls: Int, verdict: Verdict, secondsPerExample: Double) {
+            (self.role, self.networkCalls) = (role, networkCalls)
+            (self.verdict, self.secondsPerExample) = (verdict, secondsPerExample)
+        }
 
         private enum CodingKeys: String, CodingKey { case role, verdict, networkCalls }
     }
@@ -26,28 +29,34 @@ package struct Judgement: Codable, Sendable, Equatable {
     /// The student, and then the teacher with more and more calls. All are judged alike, on fewer examples.
     package let comparison: [Generator]
     /// The student's samples against those of a guided teacher, which real data cannot stand for.
-    package var againstGuidedTeacher: Verdict?
+    package let againstGuidedTeacher: Verdict?
 
-    /// Takes over the findings of certificates on `count` examples, which then follow the verdicts.
-    package mutating func join(teacher ofTeacher: inout Certificate?, student ofStudent: inout Certificate?, count: Int)
-    {
-        func opinion(_ separability: Certificate.Separability?) -> [Verdict.Opinion] {
-            separability.map { [.init(judge: "network on observables", auc: $0.auc, examples: count / 2)] } ?? []
-        }
-        teacher = teacher.adding(opinion(ofTeacher?.separability), differences: ofTeacher?.differences ?? [])
-        student = student.adding(opinion(ofStudent?.separability), differences: ofStudent?.differences ?? [])
-        otherData = otherData.adding(opinion(ofStudent?.noiseFloor))
-        ofTeacher?.follow(teacher)
-        ofStudent?.follow(student)
+    package init(
+        student: Verdict, teacher: Verdict, otherData: Verdict, examples: Int, copies: Copies?,
+        comparison: [Generator], againstGuidedTeacher: Verdict? = nil
+    ) {
+        (self.student, self.teacher, self.otherData, self.examples) = (student, teacher, otherData, examples)
+        (self.copies, self.comparison, self.againstGuidedTeacher) = (copies, comparison, againstGuidedTeacher)
+    }
+
+    /// How many of the examples also serve for the `comparison`.
+    package static func comparedCount(of count: Int) -> Int { min(count, max(150, count / 5)) }
+
+    /// Adds what the tests of a kind of data have found.
+    package mutating func add(differences: TeacherAndStudent<[String]>) {
+        teacher = teacher.adding(differences: differences.teacher)
+        student = student.adding(differences: differences.student)
     }
 }
 
-extension Judgement {
+extension RunVerdicts {
     /// What the advice must know about a run.
-    struct Circumstances {
+    package struct Circumstances {
         let noun: ExampleNoun
-        var teacherIsGiven = false, hasCategories = false
-        var samplesAreGiven = false, dataAreSamples = false, isGuided = false
+        package var teacherIsGiven = false, hasCategories = false
+        package var samplesAreGiven = false, dataAreSamples = false, isGuided = false
+
+        package init(noun: ExampleNoun) { self.noun = noun }
 
         /// What a reader must know before the verdict.
         var caveats: [String] {
@@ -65,7 +74,7 @@ extension Judgement {
         }
     }
 
-    func highlights(_ run: Circumstances) -> [EvaluationSummary.Highlight] {
+    package func highlights(_ run: Circumstances) -> [EvaluationResult.Highlight] {
         let (own, whole) = (comparison[0], comparison[comparison.count - 1])
         let ownTeacher = "the teacher with \(counted(whole.networkCalls, "call"))"
         return [
@@ -87,7 +96,7 @@ extension Judgement {
     ///       boosted trees                    0.683     0.671        0.496
     ///     distance                           0.120     0.090        0.011
     ///     coverage                           0.951     0.955        0.968
-    func verdictSection(_ noun: ExampleNoun, caveats: [String] = []) -> EvaluationSummary.Section {
+    package func verdictSection(_ run: Circumstances) -> EvaluationResult.Section {
         let verdicts = [student, teacher, otherData]
         var table = [["", "student", "teacher", "other data"]]
         table.append(["AUC of the strongest classifier"] + verdicts.map { NumberText.share($0.auc) })
@@ -103,19 +112,19 @@ extension Judgement {
         }
         return .init(
             title: "Are the samples like the data?",
-            sentences: caveats
-                + [guidance, student.text(on: noun.plural), copies?.finding(on: "student")].compactMap(\.self),
+            sentences: run.caveats
+                + [guidance, student.text(on: run.noun.plural), copies?.finding(on: "student")].compactMap(\.self),
             items: student.differences, table: table,
             note:
-                "The classifiers had \(NumberText.count(examples)) real \(noun.plural) and as many samples, and were tested on some that "
-                + "they were not trained on. The column \"other data\" compares real \(noun.plural) with each other: no generator can do "
+                "The classifiers had \(NumberText.count(examples)) real \(run.noun.plural) and as many samples, and were tested on some that "
+                + "they were not trained on. The column \"other data\" compares real \(run.noun.plural) with each other: no generator can do "
                 + "better, except by chance. A lower AUC and distance are better, and a higher coverage.")
     }
 
     ///               network calls   ms a sample     AUC   distance   coverage
     ///     student               1        0.0120   0.611      0.120      0.951
     ///     teacher               1        0.0120   1.000     41.300      0.002
-    func worthSection(_ run: Circumstances) -> EvaluationSummary.Section {
+    package func worthSection(_ run: Circumstances) -> EvaluationResult.Section {
         let rows = comparison.map {
             [
                 $0.role, NumberText.count($0.networkCalls), NumberText.figure(1000 * $0.secondsPerExample),
@@ -123,7 +132,7 @@ extension Judgement {
                 NumberText.share($0.verdict.coverage),
             ]
         }
-        let count = JudgingPlan.comparedCount(of: examples)
+        let count = Self.comparedCount(of: examples)
         return .init(
             title: "Was it worth it? (on \(NumberText.count(count)) \(run.noun.plural))",
             sentences: [worth] + (advice(run).map { [$0] } ?? []),

@@ -1,7 +1,7 @@
 extension ReportContents {
     /// The contents for a page that can be sent on: statistics and samples, but no real example, and no message, which may quote one.
-    /// If `samplesMayBeCopies`, they count as real.
-    package func withoutRealExamples(samplesMayBeCopies: Bool) -> Self {
+    /// If `samplesMayBeCopies`, they count as real. `wholePage` names the file that has everything.
+    package func withoutRealExamples(samplesMayBeCopies: Bool, wholePage: String) -> Self {
         var shared = self
         shared.grids = grids.filter { !$0.isReal && !samplesMayBeCopies }
         shared.curves = curves.filter {
@@ -13,13 +13,13 @@ extension ReportContents {
         shared.rows = nil
         shared.events = events.filter { $0.name != "notice" }.map { event in
             let details = event.details.filter { !["reason", "cause", "message"].contains($0.label) }
-            return Event(time: event.time, name: event.name, details: details)
+            return (time: event.time, name: event.name, details: details)
         }
         shared.privacyNote =
             (samplesMayBeCopies
                 ? "This page shows no real example, and no samples, because these may be copies."
                 : "This page shows no real example.")
-            + " \(RunFolderLayout.realExamplesName) in the run folder adds them, and the run's messages."
+            + " \(wholePage) in the run folder adds them, and the run's messages."
         return shared
     }
 }

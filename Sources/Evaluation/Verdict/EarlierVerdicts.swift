@@ -1,14 +1,12 @@
-import DMDEvaluation
 import DMDFiles
-import DMDRuns
 import Foundation
 
 /// The verdicts on the finished students that a run has kept.
-struct EarlierVerdicts {
+package struct EarlierVerdicts {
     let students: [(folder: String, verdict: Verdict)]
 
     /// Compares the present student with them; nil if there are none.
-    func section(beside present: Verdict) -> EvaluationSummary.Section? {
+    package func section(beside present: Verdict) -> EvaluationResult.Section? {
         guard !students.isEmpty else { return nil }
         let better = students.filter { present.isWorse(than: $0.verdict) }
             .min {
@@ -37,13 +35,13 @@ extension EarlierVerdicts {
         let verdict: Verdicts
     }
 
-    /// A student that was never judged is left out.
-    init(in layout: RunFolderLayout) {
+    /// Reads the `evaluation.json` of each folder. A student that was never judged is left out.
+    package init(reading runs: [(folder: String, evaluation: String)]) {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .convertFromSnakeCase
-        students = layout.keptRuns.compactMap { kept in
+        students = runs.compactMap { kept in
             FileManager.default.contents(atPath: kept.evaluation)
-                .flatMap { try? decoder.decode(Evaluation.self, from: $0) }.map { (kept.path, $0.verdict.student) }
+                .flatMap { try? decoder.decode(Evaluation.self, from: $0) }.map { (kept.folder, $0.verdict.student) }
         }
     }
 }

@@ -6,11 +6,11 @@ import DMDPublished
 import DMDTensors
 
 /// How much work a verdict is. Rules and forecasts read it before a run.
-package struct JudgingPlan: Sendable, Equatable {
+package struct VerdictCost: Sendable, Equatable {
     /// The most real examples that the judges get, whatever `evaluate.images` says.
     package let mostExamples: Int
     /// What one core takes to make the evidence of an example, and what the judges take for a pair.
-    private let evidenceSeconds: Double, trialSeconds: Double
+    private let evidenceSeconds: Double, testSeconds: Double
     /// The numbers that the networks make for an example, and the memory that the judges need for a real one and its samples.
     private let drawnWidth: Int, placeBytes: Int
     /// Those of the teacher's short samplers.
@@ -25,7 +25,7 @@ package struct JudgingPlan: Sendable, Equatable {
         evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)
         // The network on raw numbers trains longer on series, and its strides shrink them less.
         let numberSeconds = grid?.sizes.count == 1 ? 4.5e-6 : 8e-7
-        trialSeconds =
+        testSeconds =
             grid.map { 1.2e-3 + numberSeconds * Double($0.windowShape.reduce(1, *)) } ?? 3e-4 + 3e-6 * Double(width)
         // There is evidence of five sets. The judges of rows and of statistics make a dozen changed copies of two.
         let read = (grid?.windowShape.reduce(1, *) ?? 0) + (pixels > 0 ? 2 * ResNet18.featureCount : 0)
@@ -34,12 +34,9 @@ package struct JudgingPlan: Sendable, Equatable {
         (self.mostExamples, fewCalls) = (mostExamples, configuration.fewStepSamplers.map { $0[0].networkCalls })
     }
 
-    /// How many of the examples also serve to compare the student with a few calls of its teacher.
-    static func comparedCount(of count: Int) -> Int { min(count, max(150, count / 5)) }
-
-    /// The teacher's calls for that comparison, if each generator draws `images` examples.
+    /// The teacher's calls for the comparison of fewer steps, if each generator draws `images` examples.
     package func furtherCalls(images: Int) -> Int {
-        Self.comparedCount(of: min(images, mostExamples)) * fewCalls.reduce(0, +)
+        RunVerdicts.comparedCount(of: min(images, mostExamples)) * fewCalls.reduce(0, +)
     }
 
     /// How many samples of `width` numbers are compared with training examples, to find copies.
@@ -54,13 +51,13 @@ package struct JudgingPlan: Sendable, Equatable {
         return count * placeBytes + 4 * drawn + 44 * drawnWidth * Self.searchedCount(of: count, width: drawnWidth)
     }
 
-    /// The time without any drawing. All ranks share the evidence, but a single one holds a trial.
+    /// The time without any drawing. All ranks share the evidence, but a single one holds a test.
     package func seconds(images: Int, ranks: Int) -> Double {
         let count = min(images, mostExamples)
-        let compared = Self.comparedCount(of: count)
+        let compared = RunVerdicts.comparedCount(of: count)
         let pairs = max(count, (5 * count / 2 + (fewCalls.count + 2) * compared) / ranks)
         return Double(3 * count + fewCalls.count * compared) * evidenceSeconds / Double(ranks) + Double(pairs)
-            * trialSeconds
+            * testSeconds
     }
 }
 

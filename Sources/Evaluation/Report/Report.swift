@@ -71,14 +71,14 @@ package enum Report {
             """
     }
 
-    private static func tiles(_ result: EvaluationSummary) -> Markup? {
+    private static func tiles(_ result: EvaluationResult) -> Markup? {
         let tiles: [Markup] = result.highlights.map {
             "<div class=\"tile\"><b>\($0.value)</b><span>\($0.meaning)</span></div>"
         }
         return tiles.isEmpty ? nil : "<div class=\"tiles\">\n\(tiles)\n</div>"
     }
 
-    private static func answer(_ section: EvaluationSummary.Section) -> Markup {
+    private static func answer(_ section: EvaluationResult.Section) -> Markup {
         let sentences: [Markup] = section.sentences.map { "<p>\($0)</p>" }
         let items: [Markup] = section.items.prefix(10).map { "<li>\($0)</li>" }
         return """
@@ -90,7 +90,7 @@ package enum Report {
             """
     }
 
-    private static func figures(_ result: EvaluationSummary) -> Markup {
+    private static func figures(_ result: EvaluationResult) -> Markup {
         """
         <h2>\(result.sections.isEmpty ? "Evaluation" as String : "Further figures")</h2>
         \(table(result.table, notes: result.remarks + [result.note] + result.omissions))

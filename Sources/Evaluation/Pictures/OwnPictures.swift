@@ -2,7 +2,9 @@ package import DMDTensors
 
 /// Caption fidelity as retrieval accuracy: is the data set's picture with the same caption the nearest to a generated
 /// one?
-package struct OwnPictures: Sendable, Equatable {
+package struct OwnPictures: Codable, Sendable {
+    /// The number of made pictures.
+    package let count: Int
     /// Top-1 and top-5 accuracy.
     package let firstShare: Double, amongFiveShare: Double
     /// The mean distance to the nearest training picture: the root of the mean squared difference. Close to
@@ -24,6 +26,7 @@ package struct OwnPictures: Sendable, Equatable {
             if nearer < 5 { amongFive += 1 }
             nearest += Double(distances[..<learntCount].min() ?? 0).squareRoot()
         }
+        count = own.count
         firstShare = Double(first) / Double(own.count)
         amongFiveShare = Double(amongFive) / Double(own.count)
         nearestDistance = nearest / Double(own.count)

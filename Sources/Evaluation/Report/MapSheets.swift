@@ -1,7 +1,4 @@
-import DMDEvaluation
 package import DMDFiles
-import DMDModels
-package import DMDRuns
 
 /// Shows maps and volumes as pictures. Three channels are colours, others get a row each. A volume is averaged over its second axis.
 package struct MapSheets {
