@@ -204,7 +204,7 @@ extension ArrayKind {
         let data = configuration.data
         var arrays = try ArrayData(
             path: path, values: data.values.names, conditions: data.conditions, layout: data.examples,
-            order: keepsEarlierWays ? .characters : .numbers, hints: configuration.tableHints)
+            hints: configuration.tableHints)
         arrays.allowsGaps = data.transform == .table
         if !data.mask.isEmpty { try arrays.useMask(data.mask, known: data.known) }
         return arrays

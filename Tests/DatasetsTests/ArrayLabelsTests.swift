@@ -4,15 +4,13 @@ import Testing
 
 /// What several files say about their arrays is compared. `Fixtures/series/write.py` has written them.
 struct ArrayLabelsTests {
-    private func open(_ pattern: String, _ name: String, joinsByPlace: Bool = false) throws -> ArrayData {
-        var hints = TableHints()
-        hints.joinsByPlace = joinsByPlace
+    private func open(_ pattern: String, _ name: String) throws -> ArrayData {
         let path = Bundle.module.bundleURL.appending(path: "Fixtures/series").path + "/" + pattern
-        return try ArrayData(path: path, values: [name], conditions: [], layout: .first, hints: hints)
+        return try ArrayData(path: path, values: [name], conditions: [], layout: .first)
     }
 
     @Test(
-        "Columns, dimensions and coordinates get the order of the first file, unless the run began without that",
+        "Columns, dimensions and coordinates get the order of the first file",
         arguments: ["frame/block0_values", "flipped/t", "transposed/t", "rolled/t", "tile/t"])
     func reordered(name: String) throws {
         let data = try open("?.h5", name)
@@ -20,8 +18,6 @@ struct ArrayLabelsTests {
         #expect(try array.examples(0..<half) == array.examples(half..<2 * half))
         #expect(try array.examples(1..<2) == array.examples(half + 1..<half + 2))
         #expect(data.doubts.count == (name == "tile/t" ? 1 : 0))
-        let earlier = try open("?.h5", name, joinsByPlace: true).values[0]
-        #expect(try earlier.examples(0..<half) != earlier.examples(half..<2 * half))
     }
 
     @Test(

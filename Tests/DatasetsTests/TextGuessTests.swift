@@ -131,7 +131,7 @@ struct TextGuessTests {
         #expect(numbers.dropLast().map(form.text) == cells)
     }
 
-    @Test("A date that cannot be is refused, a doubt about day and month is said, and earlier runs leave dates out")
+    @Test("A date that cannot be is refused, and a doubt about day and month is said")
     func doubtfulTimes() throws {
         let days = (0..<60).map { "\($0 % 12 + 1)/\($0 / 12 + 1)/2020" }
         #expect(try Table("day,x", [days, x]).doubts.contains("3 February is taken to be 2/3/1970"))
@@ -140,7 +140,6 @@ struct TextGuessTests {
         }
         #expect { try Table("a,b", [days, days]) } throws: { "\($0)".contains("set data.dateOrder to dmy or mdy") }
         #expect(try Table("a,b", [days, days]) { $0.dateOrder = .dmy }.rows[1] == [18_263 * 86_400, 18_263 * 86_400])
-        #expect(try Table("day,x", [days, x]) { $0.keepsEarlierGuesses = true }.names == ["x"])
     }
 
     @Test("Digits are dates if they begin with the century, and otherwise need a key")
@@ -209,16 +208,5 @@ struct TextGuessTests {
         let table = try Table(top, [["1;2.5;3", "4;5;6"], ["1", "", "1;2"], ["7", "8"]])
         #expect(table.fields.map(\.sizes) == [[3], []] && table.rows.suffix(2) == [[1, 2.5, 3, 7], [4, 5, 6, 8]])
         #expect(table.doubts.contains("`hits`: it holds lists of different lengths"))
-    }
-
-    @Test("A run of an earlier version gets the rows and columns that it has learnt from")
-    func earlierGuesses() throws {
-        func earlier(_ top: String, _ columns: [[String]]) throws -> Table {
-            try Table(top, columns) { $0.keepsEarlierGuesses = true }
-        }
-        #expect(try earlier("400,410,420", [x, y, x]).rows[0] == [400, 410, 420])
-        #expect(try earlier("code,x", [["007", "010"], x]).rows[0][0] == 7)
-        #expect(try earlier("sex,grade", [sex, ["Grade 1", "Grade 2"]]).names == ["sex,grade"])
-        #expect(try earlier("tag,x", [["# of hits", "b"], x]).rows.count == 30)
     }
 }

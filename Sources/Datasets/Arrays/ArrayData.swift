@@ -57,11 +57,11 @@ package struct ArrayData: Sendable {
     /// Throws: if an array cannot be used, or if they have different numbers of examples.
     package init(
         path: String, values: [String], conditions: [String], layout: ExampleLayout = .auto,
-        order: FileOrder = .numbers, hints: TableHints = TableHints()
+        hints: TableHints = TableHints()
     ) throws(DatasetError) {
-        let files = try ArrayFile.files(at: path, order: order)
+        let files = try ArrayFile.files(at: path)
         var all = files
-        for name in conditions where ArrayFile.isNPY(name) { all += try ArrayFile.files(at: name, order: order) }
+        for name in conditions where ArrayFile.isNPY(name) { all += try ArrayFile.files(at: name) }
         let key = Key(
             files: all, values: values, conditions: conditions, layout: layout, hints: hints,
             states: all.map(FileState.init))
@@ -69,14 +69,14 @@ package struct ArrayData: Sendable {
             self = kept.data
             return
         }
-        try self.init(files: files, values: values, conditions: conditions, layout: layout, order: order, hints: hints)
+        try self.init(files: files, values: values, conditions: conditions, layout: layout, hints: hints)
         if files.count >= Self.fewestKept { Self.kept.withLock { [self] in $0 = (key, self) } }
     }
 
     /// The same for files that are already known.
     package init(
         files all: [String], values: [String], conditions: [String], layout: ExampleLayout = .auto,
-        order: FileOrder = .numbers, hints: TableHints = TableHints()
+        hints: TableHints = TableHints()
     ) throws(DatasetError) {
         let files = try ArrayFile.withRows(all, hints: hints)
         let choice = try ColumnChoice(in: files[0], values: values, conditions: conditions, hints: hints)
@@ -96,8 +96,8 @@ package struct ArrayData: Sendable {
         var notes = try ArrayFile.notes(on: files, hints: hints) + choice.notes
         for name in choice.conditions {
             let isFile = ArrayFile.isNPY(name)
-            let own = isFile ? try ArrayFile.files(at: name, order: order) : files
-            if isFile, order == .numbers { try ArrayFile.checkNumbers(of: files, own) }
+            let own = isFile ? try ArrayFile.files(at: name) : files
+            if isFile { try ArrayFile.checkNumbers(of: files, own) }
             if own.count == 1, let note = Self.noteOnOrder(of: files, list: name) { notes.append(note) }
             others.append(
                 try ArraySeries(files: own, array: isFile ? "" : name, countsLast: chosen == .last, hints: hints))
@@ -126,7 +126,7 @@ package struct ArrayData: Sendable {
         }
         let form = try TableForm(of: files[0], choice)
         let known = Set(choice.contents.arrays)
-        for file in files.dropFirst() where form != nil && values.isEmpty && !hints.joinsByPlace {
+        for file in files.dropFirst() where form != nil && values.isEmpty {
             let more = try ArrayFile.contents(of: file, hints: hints).arrays.filter { !known.contains($0) }
             guard let name = more.first(where: { !$0.hasPrefix("Unnamed: ") }) else { continue }
             throw .unusable(
@@ -160,13 +160,9 @@ package struct ArrayData: Sendable {
 
     /// One list has the conditions of all files. Whoever made it from a sorted list of their names has another order.
     private static func noteOnOrder(of files: [String], list: String) -> String? {
-        let (numbers, characters) = (FileOrder.numbers.sorted(files), FileOrder.characters.sorted(files))
-        guard numbers != characters else { return nil }
+        guard files != files.sorted() else { return nil }
         let shown = files.prefix(3).map { $0.split(separator: "/").suffix(2).joined(separator: "/") }.listed()
-        return files == numbers
-            ? "the files are in the order of their numbers (\(shown), …), which \(list) must have too"
-            : "this run keeps the files in the order of their characters (\(shown), …); if \(list) has that of their "
-                + "numbers, begin a new run"
+        return "the files are in the order of their numbers (\(shown), …), which \(list) must have too"
     }
 
     /// True if the program that wrote the files stores the axes of an example in the reverse of their usual order.

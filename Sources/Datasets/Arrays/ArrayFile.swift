@@ -111,7 +111,7 @@ package enum ArrayFile {
         return (try? TextLayout.isTable(TextTable.text(of: FileContent(bytes, name: path)))) == true
     }
 
-    /// Opens an array of a file, or joins those of all ``files(at:order:)``. `name` is its name inside the file, such as
+    /// Opens an array of a file, or joins those of all ``files(at:)``. `name` is its name inside the file, such as
     /// `maps` or `group/values`; it is empty for npy. The first dimension counts the examples.
     ///
     /// Throws: if there is no such array, or if it holds neither numbers nor classes.
@@ -134,9 +134,6 @@ package enum ArrayFile {
         let array = try storedArray(name, in: path, hints)
         if !array.isLearnable, !hints.categorical.contains(name) {
             throw .badArray(name: array.name, problem: ArrayProblem.manyWords.text)
-        }
-        if hints.keepsEarlierGuesses, array.time != nil || array.words?.count ?? 0 > Field.mostFewClasses {
-            throw .badArray(name: array.name, problem: ArrayProblem.notReadEarlier.text)
         }
         return array
     }

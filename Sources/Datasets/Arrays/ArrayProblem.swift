@@ -11,8 +11,6 @@ struct ArrayProblem: Error, Equatable {
     static let manyWords = ArrayProblem(
         "it holds too many different words to be classes, as names and identifiers do; save numbers without units or signs of "
             + "per cent, and all dates in one form, or leave it out")
-    static let notReadEarlier = ArrayProblem(
-        "it holds dates or more than \(Field.mostFewClasses) classes, and this run began without them; begin a new one")
     static let objects = ArrayProblem(
         "it holds Python's objects, such as texts or lists of different lengths; save texts with astype(str), and fill "
             + "lists up to one length")

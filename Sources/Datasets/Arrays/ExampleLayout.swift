@@ -69,7 +69,7 @@ struct ArraySeries {
             if words?.count ?? 0 > WordCoder.mostWords {
                 throw .badArray(name: next.name, problem: ArrayProblem.manyWords.text)
             }
-            if !hints.joinsByPlace, let unit = first.unit, let other = next.unit, other != unit {
+            if let unit = first.unit, let other = next.unit, other != unit {
                 throw .badArray(
                     name: next.name,
                     problem:
@@ -112,7 +112,7 @@ struct ArraySeries {
         }
         if files.count == 1 && !isOneEach { return (first, nil) }
         var note: String?
-        let labels = hints.joinsByPlace ? nil : try ArrayLabels(of: array, in: files[0], hints)
+        let labels = try ArrayLabels(of: array, in: files[0], hints)
         let orders = try files.indices.map { file throws(DatasetError) in
             file == 0 ? nil : try labels?.order(in: files[file], counting: isOneEach ? nil : countingAxis, note: &note)
         }

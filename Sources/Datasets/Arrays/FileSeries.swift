@@ -2,24 +2,16 @@ import DMDFiles
 import Foundation
 import Glibc
 
-/// The order of several files.
-package enum FileOrder: Sendable {
+extension ArrayFile {
     /// Numbers in names count as numbers: `event_2` comes before `event_10`.
-    case numbers
-    /// By the characters alone. Runs that began with this order keep it.
-    case characters
-
-    func sorted(_ paths: [String]) -> [String] {
-        guard self == .numbers else { return paths.sorted() }
+    private static func sortedByNumbers(_ paths: [String]) -> [String] {
         // A run of digits is compared by its length without leading zeros first.
         let keys = paths.map { path in
             path.replacing(/0*([0-9]+)/) { "0\(Character(Unicode.Scalar(UInt8(min(255, $0.1.count)))))\($0.1)" }
         }
         return zip(keys, paths).sorted(by: <).map(\.1)
     }
-}
 
-extension ArrayFile {
     /// True for a path with `*`, `?` or `[…]` that is not itself the name of a file.
     package static func isPattern(_ path: String) -> Bool {
         path.contains(where: "*?[".contains) && !FileManager.default.fileExists(atPath: path)
@@ -28,7 +20,7 @@ extension ArrayFile {
     /// The files that a path names: itself, those of a folder, or those that match it as in a shell.
     ///
     /// Throws: if there is none.
-    package static func files(at path: String, order: FileOrder = .numbers) throws(DatasetError) -> [String] {
+    package static func files(at path: String) throws(DatasetError) -> [String] {
         guard isPattern(path) || DataFile.isFolder(path) else { return [path] }
         func files(_ pattern: String) -> [String] {
             matches(of: pattern).flatMap { DataFile.isFolder($0) ? Self.files(in: $0) : [$0] }
@@ -50,7 +42,7 @@ extension ArrayFile {
             throw .unusable(
                 source: path, problem: "its arrays are in folders; name them with a pattern, such as '\(pattern)'")
         }
-        return order.sorted(found)
+        return sortedByNumbers(found)
     }
 
     static func matches(of pattern: String) -> [String] {

@@ -147,7 +147,6 @@ extension ColumnSurvey {
     func nature(name: String, _ hints: TableHints) -> Nature {
         if hints.categorical.contains(name) { return .statedClasses }
         if hints.numeric.contains(name) || !vectorLengths.isEmpty { return .numbers }
-        if hints.keepsEarlierGuesses { return holdsWords ? .words : .numbers }
         if holdsTimes(hints) { return .times }
         if holdsWords { return .words }
         return signOfCodes.map(Nature.codes) ?? signOfClasses.map(Nature.classesIfFew) ?? .numbers

@@ -45,12 +45,8 @@ package struct TableHints: Sendable, Hashable {
     /// The names of columns that hold classes, and of those that hold numbers, whatever their cells look like.
     package var categorical: [String] = []
     package var numeric: [String] = []
-    /// True for runs that a version up to 0e29875 began. They must get the rows and columns that they have learnt from.
-    package var keepsEarlierGuesses = false
     /// True if a row whose cells are all empty is no row, since the run could not learn its gaps.
     package var dropsEmptyRows = false
-    /// True for runs that a version up to f0eca60 began, which compared only the sizes of arrays in several files.
-    package var joinsByPlace = false
 
     package init() {}
 

@@ -51,19 +51,15 @@ struct TextLayout: Sendable {
         let named = first.starts(with: "sep=".utf8) ? first.dropFirst(4).first : nil
         let firstLine = if case .line(let line) = hints.header { line } else { named == nil ? 1 : 2 }
         func layout(_ separator: UInt8) -> Self {
-            let sample = TextSample(
-                content, separator: separator, firstLine: firstLine, keepsEarlierGuesses: hints.keepsEarlierGuesses)
-            return Self(separator, sample, hints)
+            Self(separator, TextSample(content, separator: separator, firstLine: firstLine), hints)
         }
         if let separator = hints.separator.byte ?? named {
             self = layout(separator)
         } else {
             let tables = (Self.punctuation + [TextRecords.blanks]).map(layout).filter { $0.columnCount > 1 }
             let column = layout(TextRecords.noSeparator)
-            let richest = Self.withMostNumbers(tables, column)
-            self =
-                hints.keepsEarlierGuesses
-                ? richest : richest.orBetterFitting(tables, column, ending: FileExtension.ofText(content.name))
+            self = Self.withMostNumbers(tables, column)
+                .orBetterFitting(tables, column, ending: FileExtension.ofText(content.name))
         }
         dropsEmptyRows = hints.dropsEmptyRows
         if names?.contains(where: { $0.contains("\u{FFFD}") }) == true {
@@ -124,7 +120,7 @@ struct TextLayout: Sendable {
         start = rows.first?.place ?? Self.end
         units = records[..<begin].last.flatMap { $0.place.line != headerLine && sample.isUnits($0) ? $0.cells : nil }
         skippedLines = above.filter { $0 != header?.place.line }
-        guard !hints.keepsEarlierGuesses, !rows.isEmpty else { return }
+        guard !rows.isEmpty else { return }
 
         rowsMayEqualNames = header.map(sample.couldBeRow) ?? false
         rowsMayBeginWithHash = sample.hasClassWithHash || hints.categorical.contains(names?.first ?? "column1")
@@ -182,9 +178,7 @@ struct TextLayout: Sendable {
             if words[0] == "#separator", let code = words.last.flatMap({ UInt8($0) }) { separator = code }
             if words[0] == "#vector_separator", let code = words.last.flatMap({ UInt8($0) }) { vectorSeparator = code }
             guard words[0] == "#column", words.count > 2 else { continue }
-            if !hints.keepsEarlierGuesses, words[1].hasSuffix("[]") || words[1].contains("vector<") {
-                vectorCells.insert(names.count)
-            }
+            if words[1].hasSuffix("[]") || words[1].contains("vector<") { vectorCells.insert(names.count) }
             names.append(words[2...].joined(separator: " "))
         }
         guard !names.isEmpty else { return nil }

@@ -24,7 +24,6 @@ struct TextSample {
     let numberShare: Double
     /// Titles and names are at the top, so these records of the lower half show what a row looks like.
     private let rows: [Record]
-    private let keepsEarlierGuesses: Bool
     /// True if a single cell stands above rows that begin with 1, 2, 3, as R's `write.table` writes one column.
     private let hasNumberedRows: Bool
 
@@ -32,7 +31,7 @@ struct TextSample {
     /// Fewer rows do not show what is usual in a column.
     private static let fewestTellingRows = 8
 
-    init(_ content: FileContent, separator: UInt8, firstLine: Int, keepsEarlierGuesses: Bool) {
+    init(_ content: FileContent, separator: UInt8, firstLine: Int) {
         let all = Self.records(content, separator, firstLine: firstLine)
         let records = all.allSatisfy(\.isComment) ? all : all.filter { !$0.isComment }
         let lower = records.suffix((records.count + 1) / 2)
@@ -44,10 +43,9 @@ struct TextSample {
         numberShare = Double(numeric.reduce(0) { $0 + cells(.number, in: $1) }) / Double(max(1, count * lower.count))
         used = (0..<count).filter { column in rows.contains { !$0.cells[column].isEmpty } }
         (self.all, self.records, self.rows, self.numeric, columnCount) = (all, records, rows, numeric, count)
-        self.keepsEarlierGuesses = keepsEarlierGuesses
         // `1,5` and `2,3` may be single numbers.
         hasNumberedRows =
-            !keepsEarlierGuesses && count == 2 && separator != UInt8(ascii: ",") && records[0].cells.count == 1
+            count == 2 && separator != UInt8(ascii: ",") && records[0].cells.count == 1
             && records.indices.dropFirst().allSatisfy { records[$0].cells.first == String($0) }
     }
 
@@ -120,14 +118,14 @@ struct TextSample {
         let texts = used.map { names[$0].text }
         // The levels of an index of pandas have no names, and it calls other such columns 0, 1, 2.
         let named = texts.drop(while: \.isEmpty)
-        if (keepsEarlierGuesses || named.isEmpty ? texts.dropFirst() : named).contains("") { return nil }
+        if (named.isEmpty ? texts.dropFirst() : named).contains("") { return nil }
         let counts =
             named.elementsEqual((0..<named.count).map(String.init))
             && (named.count > 2 || rows.contains { Int($0.cells[numeric.last ?? 0]) == nil })
         guard numeric.contains(where: { names[$0].content == .word }) || counts || numeric.isEmpty else { return nil }
         let areWords = numeric.allSatisfy { names[$0].content != .number }
         // A line with a cell too few may be a title, unless the first column can be R's names of the rows.
-        let isComplete = keepsEarlierGuesses || fits(record) || varietyOfFirstColumn == 1
+        let isComplete = fits(record) || varietyOfFirstColumn == 1
         return (areWords ? 2 : 0) + (isComplete && Set(texts).count == texts.count ? 1 : 0)
     }
 
@@ -136,9 +134,7 @@ struct TextSample {
         let below = records.filter {
             $0.place.byte > record.place.byte && $0.cells.count == columnCount && $0.cells != record.cells
         }
-        guard !keepsEarlierGuesses, record.cells.count == columnCount, below.count >= Self.fewestTellingRows else {
-            return false
-        }
+        guard record.cells.count == columnCount, below.count >= Self.fewestTellingRows else { return false }
         let named = used.drop { record.cells[$0].isEmpty }
         let words = named.filter { record.contents[$0] != .number }
         guard Set(named.map { record.cells[$0] }).count == named.count,
@@ -189,7 +185,7 @@ struct TextSample {
 
     /// True if it has words, and all are classes of their columns.
     private func hasUsualWords(_ record: Record) -> Bool {
-        guard !keepsEarlierGuesses, record.cells.count == columnCount else { return false }
+        guard record.cells.count == columnCount else { return false }
         let words = used.filter { record.contents[$0] == .word }
         return !words.isEmpty && words.allSatisfy { recurs(record, in: $0) }
     }

@@ -47,12 +47,10 @@ package struct RunConfiguration: Sendable, Equatable {
         set { data.autoencoder = newValue }
     }
 
-    /// How a table of text is read. A run keeps the guesses of the version that began it.
+    /// How a table of text is read.
     package var tableHints: TableHints {
         var hints = data.table
-        hints.keepsEarlierGuesses = run.defaults <= 5
-        hints.joinsByPlace = run.defaults <= 6
-        hints.dropsEmptyRows = run.defaults <= 6 || data.transform != .table || !data.conditions.isEmpty
+        hints.dropsEmptyRows = data.transform != .table || !data.conditions.isEmpty
         return hints
     }
 
