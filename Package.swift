@@ -267,7 +267,8 @@ let package = Package(
             [
                 "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDApplications",
                 "DMDRecipe", "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets",
-                "DMDEvaluation", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDTrainingTestSupport", logging,
+                "DMDEvaluation", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTrainingTestSupport",
+                logging,
             ]),
         tests(
             "Integration",

@@ -1,4 +1,4 @@
-import DMDCoordination
+package import DMDCoordination
 package import DMDDatasets
 import DMDFiles
 package import DMDTraining
@@ -7,15 +7,17 @@ import Foundation
 
 // What a run and `dmd2 doctor` say about arrays before the networks learn them.
 extension ArrayKind {
-    package func notes(on source: any ExampleSource) throws -> [String] {
+    package func notes(on source: any ExampleSource) throws -> [Note] {
         guard let arrays = source.arrayData else { return [] }
         // A fault in them must not wait for the evaluation.
         let doubt = try GivenSamples(self, ArrayExamples(arrays: arrays))?.doubt(beside: arrays)
         var bounds = ArrayBounds(arrays)
         let indices = slices(of: arrays, mostNumbers: 1 << 21)
         try arrays.forEachRow(indices) { bounds.add($1) }
-        return [bounds.text + (indices.count < arrays.count ? " (in a sample)" : "")] + arrays.doubts + bounds.doubts
+        let lines =
+            [bounds.text + (indices.count < arrays.count ? " (in a sample)" : "")] + arrays.doubts + bounds.doubts
             + [try noteOnFigures(of: source), doubt].compactMap(\.self)
+        return Note.summaryAndWarnings(lines)
     }
 
     package func findings(on examples: any ExampleSource) -> [Finding] {
@@ -43,7 +45,7 @@ extension ArrayKind {
             return [
                 DataCheck.arrays(
                     bounds.text, sample: sample, isLinear: configuration.data.transform == .linear,
-                    doubts: arrays.doubts + bounds.doubts + notes)
+                    doubts: arrays.doubts + bounds.doubts + notes.map(\.text))
             ] + (try noteOnFigures(of: source).map { [Finding(.warning, "evaluation", $0)] } ?? [])
         } catch {
             return [Finding(.failed, "arrays", "\(error)")]

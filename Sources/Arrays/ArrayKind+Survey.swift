@@ -79,10 +79,10 @@ extension ArrayKind {
             let (names, others) = try ArrayFile.largestArrays(at: path, conditions: data.conditions, hints: hints)
         else { return }
         draft.run.data.values.names = names
-        draft.notes.append(
+        let choice =
             "learns \(names.listed()), the largest \(names.count == 1 ? "array" : "arrays")"
-                + (others.isEmpty ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions")
-        )
+            + (others.isEmpty ? "" : "; to use \(others.listed()) too, name them in data.values or data.conditions")
+        draft.notes.append(Note(choice, isRoutine: others.isEmpty))
     }
 
     /// The strength of the whitening. Columns of a table can be mixed freely, but sharp events in a series or a map would drown in

@@ -1,4 +1,4 @@
-import DMDCoordination
+package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
@@ -22,7 +22,7 @@ package protocol ArrayKind: KindWithRules {
     func detector(of arrays: ArrayData) throws -> ArrayTransform.Detector?
 
     /// What people should know about a sample of the data under a new transform. Throws: if the run cannot learn them.
-    func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) throws -> [String]
+    func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) throws -> [Note]
 
     /// What the losses compare. Benchmarks have no transform.
     func observables(_ transform: ArrayTransform?, sample: [[Float]]) -> any ExampleObservables
@@ -216,11 +216,11 @@ extension ArrayKind {
 
     package var isPrepared: Bool { true }
     package func detector(of arrays: ArrayData) -> ArrayTransform.Detector? { nil }
-    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) -> [String] {
-        if let table = transform.table { return table.notes(fields(of: transform)) }
+    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) -> [Note] {
+        if let table = transform.table { return table.notes(fields(of: transform)).map(Note.routine) }
         guard configuration.data.transform == .pixels, case .columns(let curves) = transform.scaling else { return [] }
         let ranges = curves.ranges(at: 0)
-        return ranges.count > 1 ? ["the data have a mask: " + Shades.note(on: ranges, NumberText.figure)] : []
+        return ranges.count > 1 ? ["the data have a mask: \(Shades.note(on: ranges, NumberText.figure))"] : []
     }
 
     package func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables {

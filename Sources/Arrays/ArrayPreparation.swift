@@ -1,3 +1,4 @@
+import DMDCoordination
 package import DMDDatasets
 package import DMDFiles
 import DMDModels
@@ -51,7 +52,7 @@ extension ArrayKind {
         return preparation(of: arrays, byNew: transform, notes: notes)
     }
 
-    private func preparation(of arrays: ArrayData, byNew transform: ArrayTransform, notes: [String]) -> Preparation {
+    private func preparation(of arrays: ArrayData, byNew transform: ArrayTransform, notes: [Note]) -> Preparation {
         // The allocator would keep the memory of the sample, and then that of the encoder.
         SystemHeap.trim()
         let json = transform.jsonData
@@ -63,7 +64,7 @@ extension ArrayKind {
     }
 
     private func preparation(
-        of arrays: ArrayData, by hashed: HashedTransform, notes: [String], begin: @escaping () throws -> Void
+        of arrays: ArrayData, by hashed: HashedTransform, notes: [Note], begin: @escaping () throws -> Void
     ) -> Preparation {
         let (transform, files) = (hashed.transform, files(hashed, count: arrays.count))
         let prepared = PreparedArrays(files, transform, sigmaData: sigmaData)
@@ -175,7 +176,7 @@ extension ArrayKind {
 
     /// The transform of the teacher that is given, or else one that is learnt from the data; and what people should know about
     /// it. Every rank gets the same result.
-    func newTransform(for arrays: ArrayData) throws -> (ArrayTransform, notes: [String]) {
+    func newTransform(for arrays: ArrayData) throws -> (ArrayTransform, notes: [Note]) {
         let (kind, detector) = (configuration.data.transform, try detector(of: arrays))
         let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
         try checkClasses(ofConditions: fields.conditions)
@@ -218,7 +219,7 @@ extension ArrayKind {
         }()
         return (
             transform.masked(by: arrays.entryMask, sample: sample),
-            notes + (try self.notes(on: sample, of: arrays, transform))
+            notes.map(Note.warning) + (try self.notes(on: sample, of: arrays, transform))
         )
     }
 

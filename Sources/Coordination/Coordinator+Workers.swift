@@ -151,7 +151,8 @@ extension Coordinator {
                 + records(progress.advance(stage: stage, to: step, launchNumber: launchNumber))
                 + [note(.stageFinished(stage: stage, step: step))]
                 + supervise(.progressed, at: now)
-        case .notice(let text): return [.reply(.noted), note(.notice(text: text)), .announce(text)]
+        case .notice(let text, let isRoutine):
+            return [.reply(.noted), note(.notice(text: text)), .announce(text, isRoutine: isRoutine)]
         case .finished:
             time.note(.finished, at: now)
             return [.reply(.noted), note(.finished)] + supervise(.finished, at: now)

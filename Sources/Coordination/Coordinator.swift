@@ -47,7 +47,7 @@ package struct Coordinator: Sendable {
         case record(JournalEntry)
         case log(String)
         /// Show a line to the user who started the run.
-        case announce(String)
+        case announce(String, isRoutine: Bool = false)
         case program(ProgramEffect)
 
         package static func reply(_ message: CoordinatorMessage) -> Self { .program(.reply(message)) }

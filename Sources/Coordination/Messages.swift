@@ -24,7 +24,7 @@ package enum WorkerMessage: Codable, Equatable, Sendable {
     /// Rank 0: the checkpoint after this many steps is given up before it was prepared; training goes on.
     case checkpointDropped(stage: String, step: Int, reason: String)
     /// Rank 0: one line for the user.
-    case notice(text: String)
+    case notice(text: String, isRoutine: Bool = false)
     /// Rank 0: the stage is complete after this many steps.
     case stageFinished(stage: String, step: Int)
     /// Rank 0: every stage is complete.

@@ -21,7 +21,7 @@ extension WorkerMessage {
         case .checkpointPrepared(let checkpoint): Self.problem(stage: checkpoint.stage, step: checkpoint.step)
         case .checkpointDropped(let stage, let step, let reason):
             Self.problem(stage: stage, step: step) ?? Self.problem(text: reason)
-        case .notice(let text), .failed(_, let text): Self.problem(text: text)
+        case .notice(let text, _), .failed(_, let text): Self.problem(text: text)
         case .finished: nil
         }
     }

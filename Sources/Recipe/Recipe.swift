@@ -21,7 +21,7 @@ package struct Recipe {
     package private(set) var fingerprint: Fingerprint?
 
     package var run: RunConfiguration { draft.run }
-    package var notes: [String] { draft.notes }
+    package var notes: [Note] { draft.notes }
     private var budget: Budget { draft.budget }
     private var givenKeys: Set<String> { draft.givenKeys }
 
@@ -118,7 +118,9 @@ package struct Recipe {
         if !run.network.baseline.channels.isEmpty, let rest = found.guess?.rest {
             let percent = NumberText.figure(100 * rest.deviation / found.spectrum.deviation)
             draft.notes.append(
-                "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
+                .routine(
+                    "the student starts from a map among the conditions, which leaves \(percent)% of the standard deviation"
+                )
             )
         }
         try refuse(
@@ -155,7 +157,7 @@ package struct Recipe {
         let stated = run.teacher.isONNX ? ["network.prediction", "network.noiseSchedule"] : []
         let keys = run.specialKeys(beside: Set(["run.name", "run.defaults", "data.source", "distil.recipe"] + stated))
             .filter { !(run.kind is any ArrayKind && Self.keysFromArrays.contains($0.name)) }
-        return notes.map { "# \($0.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys, comments: draft.reasons)
+        return notes.map { "# \($0.text.onOneLine)\n" }.joined() + "\n" + run.yaml(of: keys, comments: draft.reasons)
     }
 
     /// Checks the configuration as a run does, and takes what its files say.
@@ -286,8 +288,9 @@ package struct Recipe {
                 opened, exampleCount: examples.count, seconds: budget.seconds, secondsPerCall: seconds)
         else {
             draft.notes.append(
-                "chose the sampler \(run.teacher.sampler.rawValue) without a trial, for which the minutes or the examples are too few; "
-                    + "if the teacher needs another, set teacher.sampler")
+                .routine(
+                    "chose the sampler \(run.teacher.sampler.rawValue) without a trial, for which the minutes or the examples are too few; "
+                        + "if the teacher needs another, set teacher.sampler"))
             return cost
         }
         let best = try choice.best(for: examples, observables)
@@ -299,7 +302,7 @@ package struct Recipe {
 
     // MARK: - Text
 
-    private func summary(_ survey: Survey, weightCount: Int) -> [String] {
+    private func summary(_ survey: Survey, weightCount: Int) -> [Note] {
         let shape = survey.shape
         let kind =
             run.network.resolution > 1
@@ -318,12 +321,13 @@ package struct Recipe {
             "\($0.rawValue) \(NumberText.count($1)) \($1 == 1 ? "step" : "steps") in \(duration($0))"
         }
         let total = RunStage.allCases.reduce(pace.startSeconds) { $0 + pace.seconds(of: $1, run) }
-        return [
+        let lines = [
             "found \(NumberText.count(survey.count)) \(survey.description ?? "\(kind) of \(size)")",
             "chose \(run.teacher.isGiven ? "the teacher's" : "a") network of \(NumberText.count(weightCount)) weights (\(run.network.backbone.rawValue)), "
                 + "batches of \(run.distil.batch) on \(counted(run.launch.ranks, "rank")), and a student of \(counted(run.distil.studentSigmas.count, "call"))",
             (lengths + ["evaluate in \(duration(.evaluate))"]).joined(separator: ", "),
         ]
+        return lines.map(Note.routine)
             + (total > 1.2 * budget.seconds
                 ? ["these minutes are too few: the run will take about \(NumberText.duration(seconds: total))"] : [])
     }

@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDModels
 package import DMDRuns
 package import DMDTraining
@@ -22,7 +23,7 @@ package struct Budget: Sendable, Equatable {
 package struct Draft {
     package var run: RunConfiguration
     /// What was found and chosen: a line each.
-    package var notes: [String] = []
+    package var notes: [Note] = []
     /// Why keys have their values, by their names.
     package private(set) var reasons: [String: String] = [:]
     package let budget: Budget

@@ -1,4 +1,5 @@
 import DMDArrays
+import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -80,12 +81,13 @@ extension ShowerKind {
         if Self(draft.run).hasRings {
             let symmetry = try Self(draft.run).symmetry()
             draft.set("the showers prefer some angles") { $0.network.knowsAngles = !symmetry.turns }
-            draft.notes.append(
+            let found =
                 (symmetry.turns
                     ? "the showers are symmetric under rotation about the axis"
                     : "the showers prefer some angles, so each gets weights of its own")
-                    + (symmetry.mirrors
-                        ? "; they are mirror-symmetric" : "; they lack mirror symmetry, which the network can learn"))
+                + (symmetry.mirrors
+                    ? "; they are mirror-symmetric" : "; they lack mirror symmetry, which the network can learn")
+            draft.notes.append(.routine(found))
         } else if data.transform.dividesEnergy, [nil, .mlp].contains(type) {
             survey.shape = ExampleShape(arraySizes: [1])
         }

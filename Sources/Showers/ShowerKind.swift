@@ -116,14 +116,13 @@ package struct ShowerKind: ArrayKind {
     }
 
     /// Throws: if the first condition is no energy, or if a U-Net would get axes in another order than it was built for.
-    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) throws -> [String]
-    {
+    package func notes(on sample: [ArrayData.Row], of arrays: ArrayData, _ transform: ArrayTransform) throws -> [Note] {
         guard let calorimeter = try openCalorimeter() else { return [] }
         func text(_ sizes: [Int]) -> String { sizes.map(String.init).joined(separator: " x ") }
         if transform.conditionLimits[0].range?.lowerBound ?? 1 <= 0 {
             throw DatasetError.badArray(name: arrays.conditions[0].name, problem: "\(DetectorError.noEnergy)")
         }
-        var notes: [String] = []
+        var notes: [Note] = []
         if transform.cellPlaces != nil {
             let fact =
                 "the showers have \(text(arrays.sizes)) cells, the detector \(text(calorimeter.grid ?? [])) layers, angles and radii"
@@ -132,7 +131,7 @@ package struct ShowerKind: ArrayKind {
                     name: arrays.values[0].name,
                     problem: "\(fact); save them in that order, or use network.type mlp or dit")
             }
-            notes.append("\(fact); their axes are turned into that order, and those of samples back")
+            notes.append(.routine("\(fact); their axes are turned into that order, and those of samples back"))
         }
         let network = configuration.network
         if hasRings, !network.knowsAngles,
@@ -144,15 +143,15 @@ package struct ShowerKind: ArrayKind {
         let share = Self.visibleShare(of: sample)
         if !Self.plausibleShares.contains(share) {
             notes.append(
-                "warning: the cells have \(NumberText.figure(share)) times \(arrays.conditionFields[0].name.onOneLine); check that the "
-                    + "first of data.conditions is the particle's energy, and that both have one unit, such as MeV")
+                "warning: the cells have \(NumberText.figure(share)) times \(arrays.conditionFields[0].name.onOneLine); check that the first of data.conditions is the particle's energy, and that both have one unit, such as MeV"
+            )
         }
         if let threshold = calorimeter.challengeThreshold.map(Double.init) {
             let hits = sample.lazy.flatMap(\.values).filter { $0 > 0 }
             if hits.filter({ $0 < threshold }).reduce(0, +) > 0.01 * hits.reduce(0, +) {
                 notes.append(
-                    "warning: over 1% of the energy is in cells below \(NumberText.figure(threshold)) MeV, which the "
-                        + "evaluation empties in this detector; if the data are in GeV, multiply them by 1000")
+                    "warning: over 1% of the energy is in cells below \(NumberText.figure(threshold)) MeV, which the evaluation empties in this detector; if the data are in GeV, multiply them by 1000"
+                )
             }
         }
         let limit = Double(transform.negligible ?? 0)

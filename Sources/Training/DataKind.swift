@@ -51,7 +51,7 @@ package protocol DataKind: Sendable {
     func keepOutline(of examples: any ExampleSource)
 
     /// What people should know about the data before the networks learn them: a line for each thing.
-    func notes(on examples: any ExampleSource) throws -> [String]
+    func notes(on examples: any ExampleSource) throws -> [Note]
 
     /// Tries a few examples, and throws if a run would stop while it prepares them.
     func tryExamples(_ examples: any ExampleSource) throws
@@ -116,7 +116,7 @@ extension DataKind {
     }
     package var outline: (any ExampleSource)? { nil }
     package func keepOutline(of examples: any ExampleSource) {}
-    package func notes(on examples: any ExampleSource) -> [String] { [] }
+    package func notes(on examples: any ExampleSource) -> [Note] { [] }
     package func tryExamples(_ examples: any ExampleSource) {}
     package func findings(beforePreparationOf examples: any ExampleSource) -> [Finding] { findings(on: examples) }
     package func findings(on examples: any ExampleSource) -> [Finding] {

@@ -74,6 +74,7 @@ struct SuperviseCommand: ParsableCommand {
         // Only the ranks of another machine can see its disk.
         let nodeFolder = isAlone ? NodeFolder(configuration.checkpoints, machine: ThisMachine.name) : nil
         try nodeFolder?.check()
+        StandardError.leaveChildrenPlain()
         let launch = try LaunchPlan(
             configuration: configuration, check, lender: lender,
             workerArguments: workerArguments(
@@ -89,7 +90,7 @@ struct SuperviseCommand: ParsableCommand {
             EarlierLaunch.end(in: layout)
         }
         check.readers.limitNewFiles()
-        if chosen, !goOn { StandardError.write(line: "\(layout.choices) has these choices", from: "dmd2") }
+        if chosen, !goOn { StandardError.write(.routine("\(layout.choices) has these choices")) }
         if makesKeys {
             try KeyFolder(ownKeys).createIfUnusable()
             if !endpoint.isLoopback { tell("other machines can connect, with the keys in \(ownKeys)") }
@@ -104,8 +105,8 @@ struct SuperviseCommand: ParsableCommand {
         tell(launch.summary(slotsPerMachine: found?.map(\.slots).max()))
         if let host = configuration.coordinator.hostOutOfReach(found ?? []) {
             tell(
-                "\(host) cannot report to this machine, so the run will go on without it after two minutes; stop the run "
-                    + "and \(CoordinatorConfiguration.reachAdvice)")
+                "\(host) cannot report to this machine, so the run will go on without it after two minutes; stop the run and \(CoordinatorConfiguration.reachAdvice)"
+            )
         }
         let (status, message) = try program.run()
         // Nobody else has a copy of these keys, and the folder may be handed on.

@@ -60,9 +60,9 @@ struct CoordinatorProgram: ~Copyable {
         let logger = try FileLog.logger(path: folder.layout.coordinatorLog)
         coordinator = RunCoordinator(
             state, owning: folder, journal: journal, log: { logger.info("\($0)") },
-            tell: { line in
-                logger.notice("\(line)")
-                tell(line)
+            tell: { note in
+                logger.notice("\(note.text)")
+                tell(note)
             }, post: inbox.post)
         lostHosts = LostHosts(mpirun: launch.mpirun)
         hosts?.watch(inbox, leavingOut: lostHosts)

@@ -28,20 +28,21 @@ struct LaunchPlan: Sendable {
 
     /// Describes the launch in one line. `slotsPerMachine` is
     /// the largest number of ranks that a machine takes; nil if all ranks run here.
-    func summary(slotsPerMachine: Int?) -> String {
+    func summary(slotsPerMachine: Int?) -> Note {
         let (ranks, threads, rankBytes) = (settings.ranks, settings.threadsPerRank, sizes.last?.rankBytes ?? 0)
         guard mpirun != nil else {
             return
-                "mpirun's \(ranks) tasks are the ranks, with \(counted(threads, "thread")) and about \(rankBytes >> 20) MiB each; "
-                + "if one fails, the same command continues the run"
+                "mpirun's \(ranks) tasks are the ranks, with \(counted(threads, "thread")) and about \(rankBytes >> 20) MiB each; if one fails, the same command continues the run"
         }
         let cores = ThisMachine.coreCount
         let memory = settings.memoryBytes.map { " of \($0 >> 20) MiB" } ?? ""
         let ranksHere = min(ranks, slotsPerMachine ?? ranks)
         let crowd = ranksHere * threads > cores ? "; there are more threads than cores, so this will be slow" : ""
         let place = slotsPerMachine == nil ? "on" : "and up to \(ranksHere) on a machine, of which this one has"
-        return "\(counted(ranks, "rank")) with \(counted(threads, "thread")) each \(place) \(cores) cores, "
+        let text =
+            "\(counted(ranks, "rank")) with \(counted(threads, "thread")) each \(place) \(cores) cores, "
             + "not bound to any; a rank needs about \(rankBytes >> 20) MiB\(memory)\(crowd)"
+        return Note(text, isRoutine: crowd.isEmpty)
     }
 
     /// Tells the monitor of a launch what to start.

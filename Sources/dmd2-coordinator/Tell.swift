@@ -1,4 +1,5 @@
+import DMDCoordination
 import DMDRuns
 
 /// Shows a line to the user.
-func tell(_ line: String) { StandardError.write(line: line, from: "dmd2-coordinator") }
+func tell(_ note: Note) { StandardError.write(note, from: "dmd2-coordinator") }

@@ -139,11 +139,11 @@ struct WorkerCommand: ParsableCommand {
         try OwnedRunFolder.checkAvailability(configuration: configuration, fresh: fresh)
         try configuration.checkMemory(
             ranksHere: 1, dataBytes: configuration.kind.dataBytes(of: try configuration.kind.open()))
-        try configuration.checkConvention(fresh: fresh).forEach(Self.say)
+        try configuration.checkConvention(fresh: fresh).map(\.text).forEach(Self.say)
         let owned = try OwnedRunFolder(configuration: configuration, fresh: fresh, readers: configuration.readers)
         limitNewFiles(of: configuration)
-        lengths.notices.forEach(Self.say)
-        if let notice = try lengths.outgrown.flatMap(owned.makeRoom) { Self.say(notice) }
+        lengths.notices.map(\.text).forEach(Self.say)
+        if let notice = try lengths.outgrown.flatMap(owned.makeRoom) { Self.say(notice.text) }
         return try InProcessControl(owning: owned, rankCount: 1)
     }
 

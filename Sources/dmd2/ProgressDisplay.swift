@@ -32,7 +32,7 @@ actor ProgressDisplay {
         }
     }
 
-    func note(_ text: String) { StandardError.write(line: text, from: "dmd2") }
+    func note(_ text: String) { StandardError.write(line: text) }
 
     /// Ends the workers of the current launch, which have their own process group.
     func killed() {
@@ -49,16 +49,19 @@ actor ProgressDisplay {
         // The coordinator itself tells why a launch has ended.
         if status.state == .reaping || status.state == .backingOff { return }
         guard status.state == .running || status.state == .draining else {
-            if status.message != lastMessage { note(status.message) }
+            let isRoutine = status.state == .launching || status.state == .done
+            if status.message != lastMessage { StandardError.write(Note(status.message, isRoutine: isRoutine)) }
             lastMessage = status.message
             return
         }
         if status.stage == RunStage.distil.rawValue,
             let news = pace?.observe(status, atSeconds: (ContinuousClock.now - began) / .seconds(1))
         {
-            note(
-                "training runs at \(Int((100 / news.slowdown).rounded()))% of the speed measured at the start, "
-                    + "so the run will end in about \(shortDuration(seconds: news.secondsLeft))")
+            let (percent, rest) = (Int((100 / news.slowdown).rounded()), shortDuration(seconds: news.secondsLeft))
+            StandardError.write(
+                .routine(
+                    "training runs at \(percent)% of the speed measured at the start, so the run will end in about \(rest)"
+                ))
         }
         if status.stage != lastStage || status.step != lastStep { (stepBegan, lastStep) = (.now, status.step) }
         // A step can take minutes, and the classifiers of the verdict count none.
@@ -69,7 +72,9 @@ actor ProgressDisplay {
                 ProgressLine.bar(status, columns: max(0, StandardError.columns - 1 - wait.count)) + wait)
         } else if status.stage != nil, status.stage != lastStage || isLineDue {
             lastLine = .now
-            StandardError.write(ProgressLine.plain(status) + wait + "\n")
+            StandardError.write(
+                progress: ProgressLine.plain(status) + wait, title: ProgressLine.title(status), step: status.step,
+                of: status.totalSteps)
         }
         lastStage = status.stage
     }

@@ -69,7 +69,7 @@ import Testing
     }
 
     private func announcements(_ effects: [Coordinator.Effect]) -> [String] {
-        effects.compactMap { if case .announce(let line) = $0 { line } else { nil } }
+        effects.compactMap { if case .announce(let line, _) = $0 { line } else { nil } }
     }
 
     @Test("A person learns which machine cannot be used, and why, also if no launch has ever worked")
@@ -594,7 +594,7 @@ import Testing
         for (event, recorded, process) in cases {
             let effects = coordinator.handle(event, at: 2)
             #expect(effects.first == .record(.event(launchNumber: 5, recorded)))
-            #expect(effects.contains { if case .announce(let line) = $0 { line.hasPrefix(process) } else { false } })
+            #expect(effects.contains { if case .announce(let line, _) = $0 { line.hasPrefix(process) } else { false } })
             #expect(!effects.contains { if case .program(.supervise) = $0 { true } else { false } })
         }
         #expect(coordinator.status(at: 2).state == .running)

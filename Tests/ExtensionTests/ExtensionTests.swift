@@ -1,5 +1,6 @@
 import DMDApplications
 import DMDCommunication
+import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -50,7 +51,7 @@ struct ExtensionTests {
         try "2\n".write(toFile: file, atomically: true, encoding: .utf8)
         defer { try? FileManager.default.removeItem(atPath: file) }
         let recipe = try Recipe(source: file, minutes: 1, calls: 1, overrides: [], cores: 1) { _, _, _ in Pace() }
-        #expect(recipe.notes[0] == "found 200 rows of 16 numbers")
+        #expect(recipe.notes[0] == .routine("found 200 rows of 16 numbers"))
         // A wave's sum of squares is 8, and its sine and its cosine have half of it each.
         #expect(recipe.yaml.contains("studentSigmas: [6.0]  # a wave needs more noise"))
     }

@@ -75,7 +75,7 @@ package final class ScriptedControl: ControlLink, RunControl {
         case .checkpointDropped(let stage, let step, let reason):
             dropped.append((stage, step, reason))
             onDrop(stage, step)
-        case .notice(let text): notices.append(text)
+        case .notice(let text, _): notices.append(text)
         case .stageFinished(let stage, _): finishedStages.append(stage)
         default: break
         }

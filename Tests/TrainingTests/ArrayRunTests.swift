@@ -203,7 +203,7 @@ struct ArrayRunTests {
         let run = TemporaryRun()
         var configuration = try settings(writeData(), in: run.folder)
         configuration.evaluate.images = 3
-        let notes = try configuration.kind.notes(on: configuration.kind.open())
+        let notes = try configuration.kind.notes(on: configuration.kind.open()).map(\.text)
         #expect(notes.last?.contains("the Fréchet distance needs 8 examples") == true, "\(notes)")
         _ = try runAllStages(configuration)
         let json = try Data(contentsOf: URL(filePath: run.layout.evaluation))
@@ -221,7 +221,7 @@ struct ArrayRunTests {
         let configuration = try settings(writeData(), in: run.folder)
         let source = try configuration.kind.open()
         let words = "1,500 examples of 2 x 3 numbers; values from 1.00 to 200; conditions: energies from 1.00 to 50.0"
-        #expect(try configuration.kind.notes(on: source) == [words])
+        #expect(try configuration.kind.notes(on: source).map(\.text) == [words])
         #expect(configuration.kind.findings(beforePreparationOf: source).map(\.measured) == [words])
     }
 
@@ -236,7 +236,7 @@ struct ArrayRunTests {
             (6 * rows.lowerBound..<6 * rows.upperBound).map { Float($0 % 256) }.map { $0 < darkest ? 0 : $0 }
         }
         try writeArrays(to: path, [("events", [1500, 2, 3], levels)])
-        let notes = try configuration.kind.preparation(of: configuration.kind.open()).notes
+        let notes = try configuration.kind.preparation(of: configuration.kind.open()).notes.map(\.text)
         #expect(
             notes == (darkest > 0 ? ["the data have a mask: samples can only have the values 0 and 100 to 255"] : []))
     }

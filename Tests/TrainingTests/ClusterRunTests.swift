@@ -92,7 +92,7 @@ struct ClusterRunTests {
     func notesOnShades() throws {
         let run = TemporaryRun()
         let kind = try pictures(run, ["network.shades=[[-1, -0.6], [1, 1]]"]).kind
-        let notes = try kind.notes(on: kind.open()).joined(separator: "\n")
+        let notes = try kind.notes(on: kind.open()).map(\.text).joined(separator: "\n")
         #expect(notes.contains("values 0 to 51 and 255\n") && notes.contains("% of the pixels have other"), "\(notes)")
     }
 

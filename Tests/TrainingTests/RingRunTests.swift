@@ -1,3 +1,4 @@
+import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
@@ -73,7 +74,7 @@ struct RingRunTests {
                 ("incident_energies", [20], { $0.map { energy * (1 + Float($0) / 100) } }),
             ])
         let kind = try configuration("run", ["data.source=\(path)", "data.calorimeter=electrons"]).kind
-        let warnings = try kind.preparation(of: kind.open()).notes.filter { $0.hasPrefix("warning") }
+        let warnings = try kind.preparation(of: kind.open()).notes.map(\.text).filter { $0.hasPrefix("warning") }
         #expect(warnings.contains { $0.contains("in GeV") } == (cellUnit > 1))
         #expect(warnings.contains { $0.contains("one unit") } == (cellUnit != energyUnit))
     }

@@ -1,5 +1,6 @@
 import DMDApplications
 import DMDArrays
+import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -128,7 +129,7 @@ struct TeacherConventionRunTests {
         try write()
         try write("samples", middle: middle, amplitude: amplitude)
         let kind = try configuration(files, ["teacher.samples=\(files.folder)/samples.npz"]).kind
-        let notes = try kind.notes(on: kind.open())
+        let notes = try kind.notes(on: kind.open()).map(\.text)
         #expect(notes.contains { $0.contains("same scale") } == ((amplitude, middle) != (1, 100)))
     }
 

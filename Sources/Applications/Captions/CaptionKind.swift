@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
@@ -18,9 +19,11 @@ package struct CaptionKind: PictureKind {
 
     package static func matches(_ configuration: RunConfiguration) -> Bool { configuration.network.readsCaptions }
 
-    package func notes(on source: any ExampleSource) throws -> [String] {
+    package func notes(on source: any ExampleSource) throws -> [Note] {
         try pictureNotes(on: source)
-            + [source.hasImages ? PictureSurvey.noteOnCopies(of: source.count) : nil].compactMap(\.self)
+            + [source.hasImages ? PictureSurvey.noteOnCopies(of: source.count) : nil].compactMap {
+                $0.map(Note.warning)
+            }
     }
 
     package func findings(on source: any ExampleSource) -> [Finding] { findings(on: source, missing: nil) }

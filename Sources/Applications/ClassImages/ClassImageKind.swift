@@ -1,4 +1,4 @@
-import DMDCoordination
+package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
@@ -42,9 +42,11 @@ package struct ClassImageKind: PictureKind {
             : SampleSheet(labels: labels, rowCount: classes, columns: columns)
     }
 
-    package func notes(on source: any ExampleSource) throws -> [String] {
-        try pictureNotes(on: source) + [PictureSurvey.noteOnCopies(of: source.count)].compactMap(\.self)
+    package func notes(on source: any ExampleSource) throws -> [Note] {
+        let doubts =
+            try [PictureSurvey.noteOnCopies(of: source.count)].compactMap(\.self)
             + PictureMeasures.omissions(real: source.count, configuration, inLoop: true)
+        return try pictureNotes(on: source) + doubts.map(Note.warning)
     }
 
     private static let noteOnOneClass =

@@ -1,3 +1,4 @@
+package import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 package import DMDRuns
@@ -11,7 +12,7 @@ package struct StageLengths {
     /// The keys that differ from what the user gave, as `section.key=value`.
     package private(set) var overrides: [String] = []
     /// What the user should know: a line for each changed length.
-    package private(set) var notices: [String] = []
+    package private(set) var notices: [Note] = []
     /// The teacher if it trains longer now, or else the finished student if that does.
     package private(set) var outgrown: Outgrown?
 
@@ -51,10 +52,11 @@ package struct StageLengths {
                 func rate(_ configuration: RunConfiguration) -> String {
                     NumberText.figure(Double(configuration[keyPath: length.schedule].rate(update: done)))
                 }
-                notices.append(
+                let change =
                     "\(length.key) is \(wanted) now, \(before) before: \(length.stage.rawValue) goes on after \(done), with a "
-                        + "learning rate of \(rate(configuration)) instead of \(rate(earlier)); it falls to 0 over the last "
-                        + "\(configuration[keyPath: length.schedule].decayUpdates)")
+                    + "learning rate of \(rate(configuration)) instead of \(rate(earlier)); it falls to 0 over the last "
+                    + "\(configuration[keyPath: length.schedule].decayUpdates)"
+                notices.append(.routine(change))
                 if length.stage == .teacher, wanted > done { outgrown = .teacher(steps: done) }
             }
         }
@@ -67,6 +69,6 @@ package struct StageLengths {
     private mutating func keep(_ value: Int, _ length: Length, _ notice: String) {
         configuration[keyPath: length.value] = value
         overrides.append("\(length.key)=\(value)")
-        notices.append(notice)
+        notices.append(.warning(notice))
     }
 }

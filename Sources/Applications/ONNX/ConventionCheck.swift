@@ -1,5 +1,5 @@
 import DMDArrays
-import DMDCoordination
+package import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -230,13 +230,15 @@ extension RunConfiguration {
     }
 
     /// Makes that check and that for adapters before a run begins, and returns what to tell the user. Throws if one fails.
-    package func checkConvention(fresh: Bool) throws -> [String] {
+    package func checkConvention(fresh: Bool) throws -> [Note] {
         if fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).configuration) { try checkAdapters() }
         guard fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).graph), let finding = conventionFinding else {
             return []
         }
         let text = [finding.measured, finding.advice].compactMap(\.self).joined(separator: "; ")
-        guard finding.outcome == .failed, teacher.mustFitData else { return [text] }
+        guard finding.outcome == .failed, teacher.mustFitData else {
+            return [Note(text, isRoutine: finding.outcome == .ok)]
+        }
         // A wrong mask misleads the check, which then finds another convention better.
         let masking =
             data.mask.isEmpty
@@ -244,6 +246,6 @@ extension RunConfiguration {
             : "; but first check that \(data.mask.onOneLine) is 1 for the entries to generate"
                 + (data.known.isEmpty
                     ? "" : ", and that \(data.known.onOneLine) has there what it had in the training, usually 0")
-        throw CommandFailure(.badData, "\(text)\(masking) (teacher.mustFitData false runs anyway)")
+        throw CommandFailure(.badData, "\(text)\(masking) (--set teacher.mustFitData=false runs anyway)")
     }
 }

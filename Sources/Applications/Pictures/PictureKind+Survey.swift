@@ -49,8 +49,9 @@ extension PictureKind {
         }
         if size != usual, !draft.givenKeys.contains("data.resolution") {
             draft.notes.append(
-                "scales pictures of about \(usual) pixels (height x width) down to \(size); more minutes or cores, or "
-                    + "--set data.resolution and data.width, give larger ones")
+                .warning(
+                    "scales pictures of about \(usual) pixels (height x width) down to \(size); more minutes or cores, or "
+                        + "--set data.resolution and data.width, give larger ones"))
         }
         return Survey(draft.run.network.exampleShape, count: survey.pictures.count)
     }

@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -160,12 +161,13 @@ extension PictureKind {
         return (Tensor(pixels, Shape([range.count] + source.shape.sizes)), leftOut)
     }
 
-    package func notes(on source: any ExampleSource) throws -> [String] { try pictureNotes(on: source) }
+    package func notes(on source: any ExampleSource) throws -> [Note] { try pictureNotes(on: source) }
 
-    func pictureNotes(on source: any ExampleSource) throws -> [String] {
+    func pictureNotes(on source: any ExampleSource) throws -> [Note] {
         let captions = try configuration.openPrompts()?.captions ?? source.captions
-        return (source.survey.map { ["\($0.path): \($0.summary)"] + $0.notes } ?? []) + (try valueNotes(on: source))
-            + (try configuration.noteOnLength(of: captions).map { [$0] } ?? [])
+        return Note.summaryAndWarnings(source.survey.map { ["\($0.path): \($0.summary)"] + $0.notes } ?? [])
+            + Note.summaryAndWarnings(try valueNotes(on: source))
+            + (try configuration.noteOnLength(of: captions).map { [.warning($0)] } ?? [])
     }
 
     private func valueNotes(on source: any ExampleSource) throws(DatasetError) -> [String] {

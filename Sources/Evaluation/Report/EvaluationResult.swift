@@ -21,11 +21,15 @@ package struct EvaluationResult: Sendable {
         let table: [[String]]
         /// Tells the reader of the report how to read the table.
         let note: String
+        /// Those of the sentences that nobody should miss.
+        package let warnings: [String]
 
         package init(
-            title: String, sentences: [String] = [], items: [String] = [], table: [[String]], note: String = ""
+            title: String, sentences: [String] = [], items: [String] = [], table: [[String]], note: String = "",
+            warnings: [String] = []
         ) {
             (self.title, self.sentences, self.items, self.table, self.note) = (title, sentences, items, table, note)
+            self.warnings = warnings
         }
 
         var text: String {

@@ -35,6 +35,9 @@ package struct Copies: Codable, Sendable, Equatable {
             : []
     }
 
+    /// True if copies are found, or if too few examples are held out to rule them out.
+    package var areSuspected: Bool { areFound || share > noiseFloor + 0.1 }
+
     /// The verdict on the examples of the student or the teacher.
     package func finding(on generator: String) -> String {
         let shares = [share, noiseFloor].map { "\(Int((100 * $0).rounded()))%" }
@@ -42,7 +45,7 @@ package struct Copies: Codable, Sendable, Equatable {
         let answer =
             areFound
             ? "The \(generator) copies training examples"
-            : share > noiseFloor + 0.1 ? unsure : "No copying by the \(generator) was found"
+            : areSuspected ? unsure : "No copying by the \(generator) was found"
         return
             "\(answer): \(shares[0]) of its examples lie next to one of \(NumberText.count(compared)) training examples, "
             + "and by chance \(shares[1]) of other real ones do."

@@ -25,7 +25,8 @@ package struct EarlierVerdicts {
         return .init(
             title: "Has the longer training helped?", sentences: [answer],
             table: [["", "AUC", "distance", "coverage"]]
-                + rows.map { [$0] + [$1.auc, $1.distance, $1.coverage].map(NumberText.share) })
+                + rows.map { [$0] + [$1.auc, $1.distance, $1.coverage].map(NumberText.share) },
+            warnings: better == nil ? [] : [answer])
     }
 }
 

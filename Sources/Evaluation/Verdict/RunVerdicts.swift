@@ -118,7 +118,8 @@ extension RunVerdicts {
             note:
                 "The classifiers had \(NumberText.count(examples)) real \(run.noun.plural) and as many samples, and were tested on some that "
                 + "they were not trained on. The column \"other data\" compares real \(run.noun.plural) with each other: no generator can do "
-                + "better, except by chance. A lower AUC and distance are better, and a higher coverage.")
+                + "better, except by chance. A lower AUC and distance are better, and a higher coverage.",
+            warnings: copies.map { $0.areSuspected ? [$0.finding(on: "student")] : [] } ?? [])
     }
 
     ///               network calls   ms a sample     AUC   distance   coverage

@@ -74,7 +74,7 @@ package struct CommandLineProgram {
             endProcess(ExitStatus.done.rawValue)
         case .validationFailure:
             let message = root.message(for: error).split(whereSeparator: \.isNewline).joined(separator: " ")
-            fail(.usage, "\(message) (see \(helpCommand(for: error)))")
+            fail(.usage, message, hint: " (see \(helpCommand(for: error)))")
         default: fail(.unexpectedFailure, "\(error)")
         }
     }
@@ -85,8 +85,8 @@ package struct CommandLineProgram {
         return usage.firstMatch(of: /See '(.+)' for more information/).map { String($0.output.1) } ?? "\(name) --help"
     }
 
-    private func fail(_ status: ExitStatus, _ message: String) -> Never {
-        for line in message.split(whereSeparator: \.isNewline) { StandardError.write(line: String(line), from: name) }
+    private func fail(_ status: ExitStatus, _ message: String, hint: String = "") -> Never {
+        StandardError.write(failure: message, hint: hint, from: name)
         endProcess(status.rawValue)
     }
 }

@@ -5,13 +5,14 @@ import Foundation
 package enum ProgressLine {
     /// The line for a log: `3/4 distil, step 812/2000, critic 0.123, 312 images/s, ETA 2m 10s`.
     package static func plain(_ status: RunStatus) -> String {
-        guard let stage = status.stage else { return status.message }
-        var parts = [
-            "\(status.stageIndex + 1)/\(status.stageCount) \(stage)", "step \(status.step)/\(status.totalSteps)",
-        ]
-        parts += losses(status)
-        parts += speed(status)
-        return parts.joined(separator: ", ")
+        guard status.stage != nil else { return status.message }
+        return ([title(status), "step \(status.step)/\(status.totalSteps)"] + losses(status) + speed(status))
+            .joined(separator: ", ")
+    }
+
+    /// The stage and its place: `3/4 distil`.
+    package static func title(_ status: RunStatus) -> String {
+        "\(status.stageIndex + 1)/\(status.stageCount) \(status.stage ?? "")"
     }
 
     /// The line for a terminal, with a bar, at most `columns` wide.
@@ -78,7 +79,8 @@ package struct StepsDisplay {
                 ProgressLine.bar(title, step: step, of: total, eta, columns: StandardError.columns - 1))
         } else if isNew || now - lastLine >= .seconds(10) {
             lastLine = now
-            StandardError.write((["\(title), step \(step)/\(total)"] + eta).joined(separator: ", ") + "\n")
+            let line = (["\(title), step \(step)/\(total)"] + eta).joined(separator: ", ")
+            StandardError.write(progress: line, title: title, step: step, of: total)
         }
     }
 
@@ -88,10 +90,12 @@ package struct StepsDisplay {
 extension StandardError {
     /// Does work that has no steps to count, and says every eight seconds that it goes on.
     package static func showing<Value>(_ activity: String, while work: () throws -> Value) rethrows -> Value {
+        if JSONMessage.isWanted { return try work() }
         let (ended, began) = (DispatchSemaphore(value: 0), ContinuousClock.now)
         Thread.detachNewThread {
             while ended.wait(timeout: .now() + 8) == .timedOut {
-                write("still \(activity), \(shortDuration(seconds: (ContinuousClock.now - began) / .seconds(1)))\n")
+                let seconds = (ContinuousClock.now - began) / .seconds(1)
+                StandardStream.error.write("still \(activity), \(shortDuration(seconds: seconds))\n")
             }
         }
         defer { ended.signal() }

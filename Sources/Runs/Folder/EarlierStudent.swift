@@ -1,3 +1,4 @@
+package import DMDCoordination
 import DMDFiles
 import Foundation
 
@@ -12,11 +13,11 @@ extension OwnedRunFolder {
     ///
     /// The run as it was stays in the folder `teacher-STEP` or `student-UPDATES` inside this one, which commands take like any run
     /// folder. Returns what to tell the user; nil if there was no student. Call this before the journal is opened.
-    package func makeRoom(after outgrown: Outgrown) throws -> String? {
+    package func makeRoom(after outgrown: Outgrown) throws -> Note? {
         switch outgrown {
         case .student(let updates):
-            return
-                "the finished student and its report are kept as the run \(try layout.keep(as: "student-\(updates)").path)"
+            let kept = try layout.keep(as: "student-\(updates)")
+            return .routine("the finished student and its report are kept as the run \(kept.path)")
         case .teacher(let steps):
             let kept = layout.hasSaved(.distil) ? try layout.keep(as: "teacher-\(steps)") : nil
             if kept != nil, FileManager.default.fileExists(atPath: layout.journal) {

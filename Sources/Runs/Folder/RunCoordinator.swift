@@ -15,7 +15,7 @@ package struct RunCoordinator {
     /// True once the last stage is complete.
     private var isComplete = false
     private let log: @Sendable (String) -> Void
-    private let tell: @Sendable (String) -> Void
+    private let tell: @Sendable (Note) -> Void
     private let post: @Sendable (Coordinator.Event) -> Void
 
     /// `log` receives lines for the log, and `tell` those that the user must see too. `post` receives events from other
@@ -23,7 +23,7 @@ package struct RunCoordinator {
     package init(
         _ state: Coordinator, owning folder: OwnedRunFolder, journal: Journal,
         log: @escaping @Sendable (String) -> Void,
-        tell: @escaping @Sendable (String) -> Void, post: @escaping @Sendable (Coordinator.Event) -> Void
+        tell: @escaping @Sendable (Note) -> Void, post: @escaping @Sendable (Coordinator.Event) -> Void
     ) {
         (self.state, self.folder, self.journal) = (state, folder, PatientJournal(journal))
         (self.log, self.tell, self.post) = (log, tell, post)
@@ -53,7 +53,7 @@ package struct RunCoordinator {
                 }
                 try record(entry)
             case .log(let line): log(line)
-            case .announce(let line): tell(line)
+            case .announce(let line, let isRoutine): tell(Note(line, isRoutine: isRoutine))
             case .program(let effect): rest.append(effect)
             }
         }

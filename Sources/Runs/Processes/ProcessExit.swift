@@ -16,7 +16,7 @@ package struct CommandFailure: ErrorWithExitStatus, Equatable {
 package func endProcess(_ code: Int32) -> Never {
     StandardStream.finishOutput()
     if code == ExitStatus.done.rawValue, let failure = StandardStream.outputFailure {
-        StandardError.write(line: failure, from: "dmd2")
+        StandardError.write(failure: failure)
         _exit(ExitStatus.runFolderUnusable.rawValue)
     }
     _exit(code)

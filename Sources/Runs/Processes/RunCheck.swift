@@ -14,7 +14,7 @@ package struct RunCheck: Codable, Sendable {
     /// Further overrides for the workers, each as `section.key=value`.
     package var workerSettings: [String]
     /// What the user should know before the start: a line each.
-    package var notices: [String]
+    package var notices: [Note]
     /// See ``OwnedRunFolder/makeRoom(after:)``.
     package var outgrown: Outgrown?
     /// Who may read the run's files.
@@ -23,7 +23,7 @@ package struct RunCheck: Codable, Sendable {
     package var folderRevision: String
 
     package init(
-        configuration: String, sizes: [LaunchSize], mpiLibrary: String, workerSettings: [String], notices: [String],
+        configuration: String, sizes: [LaunchSize], mpiLibrary: String, workerSettings: [String], notices: [Note],
         outgrown: Outgrown?, readers: Readers, folderRevision: String
     ) {
         (self.configuration, self.sizes, self.mpiLibrary, self.workerSettings) = (
@@ -50,11 +50,11 @@ package struct ChosenRun: Codable, Sendable {
 
     package var start: Start
     /// What was found and chosen: a line each.
-    package var notes: [String]
+    package var notes: [Note]
     /// Nil if the run has not recorded it.
     package var expected: PaceWatch.Expectation?
 
-    package init(_ start: Start, notes: [String], expected: PaceWatch.Expectation?) {
+    package init(_ start: Start, notes: [Note], expected: PaceWatch.Expectation?) {
         (self.start, self.notes, self.expected) = (start, notes, expected)
     }
 

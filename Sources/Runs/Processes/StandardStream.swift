@@ -1,3 +1,4 @@
+package import DMDCoordination
 import DMDFiles
 import Glibc
 import Synchronization
@@ -56,14 +57,33 @@ package enum StandardStream {
 
 /// Standard error, for everything that is not the result of a command: progress and failures.
 package enum StandardError {
-    package static var isTerminal: Bool { isatty(STDERR_FILENO) == 1 }
+    package static var isTerminal: Bool { !JSONMessage.isWanted && isatty(STDERR_FILENO) == 1 }
 
-    package static func write(_ text: String) { StandardStream.error.write(text) }
+    /// Writes a warning with the name of the program before it. It replaces the progress bar that any program has drawn.
+    package static func write(line: String, from program: String = "dmd2") { write(.warning(line), from: program) }
 
-    /// Writes a line with the name of the program before it. It replaces the progress bar that any program has drawn.
-    package static func write(line: String, from program: String) {
-        write((isTerminal ? "\r\u{1B}[K" : "") + "\(program): \(line)\n")
+    package static func write(_ note: Note, from program: String = "dmd2") {
+        guard JSONMessage.isWanted else {
+            return write((isTerminal ? "\r\u{1B}[K" : "") + "\(program): \(note.text)\n")
+        }
+        JSONMessage(note.isRoutine ? .note : .warning, String(note.text.trimmingPrefix("warning: "))).write()
     }
+
+    /// Says why the program ends. `hint` is only for somebody who types commands.
+    static func write(failure: String, hint: String = "", from program: String = "dmd2") {
+        if JSONMessage.isWanted { return JSONMessage(.failure, failure).write() }
+        for line in (failure + hint).split(whereSeparator: \.isNewline) { write(line: String(line), from: program) }
+    }
+
+    /// Writes a line of progress for a log. `line` has title and steps, and may say more.
+    package static func write(progress line: String, title: String, step: Int, of total: Int) {
+        JSONMessage.isWanted ? JSONMessage(progress: title, step: step, of: total).write() : write(line + "\n")
+    }
+
+    /// Processes that start from here on write plain lines, as the reader of a rank's output expects.
+    package static func leaveChildrenPlain() { if JSONMessage.isWanted { unsetenv(JSONMessage.variable) } }
+
+    private static func write(_ text: String) { StandardStream.error.write(text) }
 
     /// Draws a line on the terminal for the next one to overwrite: the cursor returns to the first column, so that a
     /// line from elsewhere covers it too.

@@ -57,7 +57,9 @@ extension RunControl {
     }
 
     /// Shows one line to the person who started the run, and writes it to the journal.
-    package func notice(_ text: String) throws(ControlError) { try tell(.notice(text: WorkerMessage.cut(text))) }
+    package func notice(_ text: String, isRoutine: Bool = false) throws(ControlError) {
+        try tell(.notice(text: WorkerMessage.cut(text), isRoutine: isRoutine))
+    }
 
     /// Completes a stage after this many steps.
     package func stageFinished(_ stage: String, step: Int) throws(ControlError) {

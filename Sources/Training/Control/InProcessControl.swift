@@ -19,7 +19,7 @@ package final class InProcessControl: ControlLink, RunControl {
     package init(owning folder: OwnedRunFolder, rankCount: Int) throws(ControlError) {
         let publication = WaitableLock<Coordinator.Event?>(nil)
         self.publication = publication
-        let show: @Sendable (String) -> Void = { StandardStream.error.write("dmd2-worker: \($0)\n") }
+        let show: @Sendable (Note) -> Void = { StandardStream.error.write("dmd2-worker: \($0.text)\n") }
         let (name, pid) = (ThisMachine.name, getpid())
         do {
             let journal = try Journal.writing(path: folder.layout.journal)

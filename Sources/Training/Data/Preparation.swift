@@ -21,14 +21,14 @@ package struct Preparation {
 
     package let parts: [Part]
     /// What people should know about the conversion: a line for each thing.
-    package let notes: [String]
+    package let notes: [Note]
     /// Writes what the run needs beside the files. One rank calls it first.
     let begin: () throws -> Void
     /// Returns what the networks learn, once all files are complete.
     let examples: () throws -> any ExampleSource
 
     package init(
-        _ parts: [Part] = [], notes: [String] = [], begin: @escaping () throws -> Void = {},
+        _ parts: [Part] = [], notes: [Note] = [], begin: @escaping () throws -> Void = {},
         examples: @escaping () throws -> any ExampleSource
     ) {
         (self.parts, self.notes, self.begin, self.examples) = (parts, notes, begin, examples)

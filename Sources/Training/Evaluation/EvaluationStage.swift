@@ -177,7 +177,7 @@ package final class EvaluationStage {
         }
         try AtomicFile.write(result.json, to: folder.evaluation)
         try AtomicFile.write(result.text + "\n", to: folder.evaluationTable)
-        for omission in result.omissions { try control.lead?.notice(omission) }
+        for warning in result.omissions + result.sections.flatMap(\.warnings) { try control.lead?.notice(warning) }
         try control.lead?.stageFinished(Self.name, step: taskCount)
         try writeReport(result, samplesMayBeCopies: mayBeCopies, illustrate)
     }

@@ -13,12 +13,12 @@ extension Worker {
         let source = try kind.open()
         // When a run goes on, its user has read this already.
         if let lead, !FileManager.default.fileExists(atPath: kind.isPrepared ? folder.latents : folder.checkpoints) {
-            for note in try kind.notes(on: source) { try lead.notice(note) }
+            for note in try kind.notes(on: source) { try lead.notice(note.text, isRoutine: note.isRoutine) }
         }
         guard kind.isPrepared else { return source }
         let preparation = try leadFirst(kind.cachesPreparation) { try kind.preparation(of: source) }
         if let lead {
-            for note in preparation.notes { try lead.notice(note) }
+            for note in preparation.notes { try lead.notice(note.text, isRoutine: note.isRoutine) }
             try preparation.begin()
             kind.keepOutline(of: source)
             // Before a network has learnt from them, the settings may change.

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDCoordination
 import DMDKernels
 import DMDRuns
 import DMDTensors
@@ -37,7 +38,9 @@ extension Worker {
     /// Says what carries the data between the machines, and warns if they have something faster. Collective.
     func reportTransport() throws {
         guard let transport = Transport.ofProcess, try machines().ranks.count > 1 else { return }
-        for line in Transport.report(try communicator.gather(value: transport)) { try lead?.notice(line) }
+        for note in Note.summaryAndWarnings(Transport.report(try communicator.gather(value: transport))) {
+            try lead?.notice(note.text, isRoutine: note.isRoutine)
+        }
     }
 
     /// The same weights, frozen, in memory that the ranks of a machine share. Collective.

@@ -16,7 +16,7 @@ extension Worker {
         let weights = NetworkWeights(denoiser.layout, precision: precision.teacher)
         if let lead {
             let sha256 = try configuration.readTeacherFile(into: weights)
-            try lead.notice("the teacher is \(configuration.teacher.weights), SHA-256 \(sha256)")
+            try lead.notice("the teacher is \(configuration.teacher.weights), SHA-256 \(sha256)", isRoutine: true)
         }
         try communicator.broadcast(weights.values.buffer, from: 0)
         weights.update { _ in }

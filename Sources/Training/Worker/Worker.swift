@@ -89,7 +89,8 @@ package final class Worker {
         for doubt in configuration.doubts { try lead?.notice("\(doubt.fact); \(doubt.advice)") }
         if let device = NetworkDevice.ofProcess {
             try lead?.notice(
-                "the networks compute on \(device.name) through XLA; each stage compiles them at its first start, for minutes"
+                "the networks compute on \(device.name) through XLA; each stage compiles them at its first start, for minutes",
+                isRoutine: true
             )
             if plan.contains(.distil), configuration.distil.teacher == .closedForm {
                 try lead?.notice("the teacher is a closed form, which computes on the CPU")
@@ -296,7 +297,7 @@ package final class Worker {
                     steps, isLast: ends, report: { report(.evaluating) })
                 {
                     report(.training, [(BestStudent.metric, distance)])
-                    if let notice { try lead?.notice(notice) }
+                    if let notice { try lead?.notice(notice, isRoutine: true) }
                 }
                 if window.checkpointAfter.contains(step) && !ends {
                     try saver.begin(step: step, metadata: measuredMetadata(isLast: false), in: shared)

@@ -48,7 +48,7 @@ extension CheckpointExportCommand {
         print("# \(output): student for Geant4's example Par04, \(export.values.name) weights")
         if let ranges = ranges(export).map({ "\($0), as MeV; Par04 does not keep to this range by itself" }) {
             print("# \(ranges)")
-            StandardError.write("dmd2: \(doubt ?? ranges)\n")
+            StandardError.write(Note(doubt ?? ranges, isRoutine: doubt == nil))
         }
         print(
             mesh.macro(

@@ -176,7 +176,7 @@ struct CheckpointExportCommand: ParsableCommand {
         }
         print("\(output): student as \(isC ? "a C file" : "an ONNX model"), \(export.values.name) weights")
         if let ranges = ranges(export) {
-            StandardError.write("dmd2: \(ranges); for other conditions the student returns the status 1 or 2\n")
+            StandardError.write(.routine("\(ranges); for other conditions the student returns the status 1 or 2"))
         }
         if student.needsDouble {
             let needs = try kind?.transform()?.needsFloat64
@@ -186,7 +186,7 @@ struct CheckpointExportCommand: ParsableCommand {
                 isC
                 ? "call the functions that end in _double"
                 : "only the model's \(wide.joined(separator: " and ")) are float64"
-            StandardError.write("dmd2: float32 cannot hold the numbers of these data; \(cure)\n")
+            StandardError.write(line: "float32 cannot hold the numbers of these data; \(cure)")
         }
     }
 

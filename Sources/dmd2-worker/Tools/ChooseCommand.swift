@@ -102,11 +102,11 @@ struct ChooseCommand: ParsableCommand {
         }
         // Who names the run's folder asks for its keys. Who names the data may have left one out on purpose.
         let omitted = Set(record.givenKeys ?? []).subtracting(givenKeys).subtracting(["run.stopAfter"]).sorted()
-        let kept =
+        let kept: [Note] =
             overrides.isEmpty || omitted.isEmpty
             ? [] : ["the run in \(layout.path) keeps its earlier \(omitted.listed()); --fresh starts over without them"]
         guard minutes > record.minutes else {
-            let note =
+            let note: Note =
                 "the run in \(layout.path) goes on as it began, with \(NumberText.figure(record.minutes)) minutes"
             return ChosenRun(
                 .continued(folder: layout.path, overrides: overrides),

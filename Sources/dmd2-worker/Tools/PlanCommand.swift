@@ -71,7 +71,7 @@ struct PlanCommand: ParsableCommand {
         let configuration = rates == nil && cluster.tflops == nil ? wanted.onThisProcessor : wanted
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
         if !wanted.launch.deviceChoice.isOwnKernels {
-            StandardError.write("dmd2: compiling the networks, which takes minutes\n")
+            StandardError.write(line: "compiling the networks, which takes minutes")
             let dataBytes = try? configuration.kind.dataBytes(of: configuration.kind.open())
             guard let forecast = try DeviceForecast(wanted, dataBytes: dataBytes ?? DataBytes()) else { return }
             try format.show(forecast) { text(forecast, of: wanted) }
@@ -97,7 +97,7 @@ struct PlanCommand: ParsableCommand {
             nodeCores: cores, nodeBytes: machineBytes,
             data: (try? data.get()) ?? DataForecast(evaluated: configuration.evaluate.images))
         for doubt in configuration.doubts {
-            StandardError.write("dmd2: \(doubt.fact); \(doubt.advice)\n")
+            StandardError.write(line: "\(doubt.fact); \(doubt.advice)")
         }
         try format.show(forecast) { text(forecast, of: configuration, data) }
         let judged = forecast.launches.filter { ranks != nil || $0.ranks == configuration.launch.ranks }

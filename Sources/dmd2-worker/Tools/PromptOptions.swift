@@ -65,7 +65,7 @@ struct StableDiffusionOptions: ParsableArguments {
         _ model: StableDiffusion, _ prompts: [String], seed: UInt64, guidance: Float?
     ) throws(DMDError) -> Images {
         if let notice = PromptOptions.notice(tooLong: try model.tooLong(prompts), words: model.readableLength) {
-            StandardError.write("dmd2: \(notice)\n")
+            StandardError.write(line: notice)
         }
         var display = StepsDisplay()
         defer { display.finish() }

@@ -328,7 +328,7 @@ struct SampleCommand: ParsableCommand {
         ) { display.show("examples", step: $0, of: count.total) }
         if let note = samples.noteOnNames(in: output) { StandardError.write(line: note, from: "dmd2") }
         if let doubt = samples.doubt {
-            StandardError.write("dmd2: \(doubt); check the unit, since these examples are extrapolated\n")
+            StandardError.write(line: "\(doubt); check the unit, since these examples are extrapolated")
         }
         do {
             defer { display.finish() }
@@ -367,7 +367,7 @@ struct SampleCommand: ParsableCommand {
             throw CommandFailure(
                 .usage, "\(name) needs to know what to draw: add --prompt, such as \"\(model.examplePrompt)\"")
         }
-        if let notice = model.notice { StandardError.write("dmd2: \(notice)\n") }
+        if let notice = model.notice { StandardError.write(line: notice) }
         let captions = try captions()
         let output = try outputPath(of: captions[0])
         let pictures = try stableDiffusion.draw(model, captions, seed: seed ?? 0, guidance: prompts.guidance)
@@ -396,7 +396,7 @@ struct SampleCommand: ParsableCommand {
         let count = captions.count
         let output = try outputPath(of: captions[0])
         let network = try PromptedNetwork(network, isTeacher: prompts.teacher, step: step, values: values?.exported)
-        if let notice = network.notice(about: captions) { StandardError.write("dmd2: \(notice)\n") }
+        if let notice = network.notice(about: captions) { StandardError.write(line: notice) }
         var display = StepsDisplay()
         // A single picture is shown large.
         let pictures = SampledImages(count: count, batch: 32, cellSize: count == 1 ? 256 : 96) { range in

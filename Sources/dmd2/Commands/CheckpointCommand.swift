@@ -34,7 +34,7 @@ struct CheckpointCommand: ParsableCommand {
             let checkpoints = try folder.checkpoints(hashingContent: false) + folder.nodeCheckpoints()
             if checkpoints.isEmpty {
                 try folder.checkHoldsRun()
-                StandardError.write("dmd2: \(folder.path): no checkpoint yet\n")
+                StandardError.write(line: "\(folder.path): no checkpoint yet")
             }
             try format.show(checkpoints, text: \.text)
         }

@@ -23,12 +23,19 @@ struct ConfigCommand: ParsableCommand {
     @OptionGroup var budget: BudgetOptions
     @OptionGroup var overrides: ConfigurationOverrides
 
+    @Flag(help: "Treat the argument as a run folder, and print the keys that it has recorded as JSON.")
+    var json = false
+
     func validate() throws {
+        if json, name == nil || budget.minutes != nil {
+            throw ValidationError("--json needs a run folder, and no --minutes")
+        }
         if budget.minutes != nil, name == nil { throw ValidationError("--minutes needs data, such as events.csv") }
         if budget.minutes == nil, !overrides.assignments.isEmpty { throw ValidationError("--set needs --minutes") }
     }
 
     func run() throws {
+        if json { return print(try RunFolder(argument: name).recordedKeysAsJSON) }
         if let name, budget.minutes != nil {
             guard case .new(let choices) = try ChosenRun(asking: [name] + budget.arguments + overrides.arguments).start
             else { preconditionFailure("dmd2 config: the worker continues a run unasked") }

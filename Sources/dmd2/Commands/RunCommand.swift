@@ -64,7 +64,7 @@ struct RunCommand: AsyncParsableCommand {
         let choice = try ChosenRun(
             asking: [config, "--for-run"] + budget.arguments + options.overrides.arguments
                 + (options.fresh ? ["--fresh"] : []))
-        for note in choice.notes { StandardError.write(line: note, from: "dmd2") }
+        for note in choice.notes { StandardError.write(note) }
         run.pace = choice.expected.map(PaceWatch.init)
         switch choice.start {
         case .continued(let folder, let overrides):
@@ -106,7 +106,7 @@ struct SupervisedRun {
 
         if code == ExitStatus.done.rawValue {
             let judges = options.stopAfter == nil && last.map { $0 == .evaluate } ?? true
-            print(try RunEnding(folder: folder).text(includingEvaluation: judges))
+            try RunEnding(folder: folder).show(includingEvaluation: judges)
         }
         return code
     }
@@ -147,28 +147,29 @@ struct PairsCommand: AsyncParsableCommand {
 struct RunEnding {
     let folder: RunFolder
 
-    /// Returns the evaluation's table if it is wanted and exists, the wall time of each stage, and the run's files.
-    func text(includingEvaluation: Bool) throws -> String {
-        var paragraphs: [String] = []
+    /// Prints the evaluation's table if it is wanted and exists, the wall time of each stage, and the run's files.
+    func show(includingEvaluation: Bool) throws {
+        var (paragraphs, warnings) = ([String](), [String]())
         let journal = try Journal.reading(path: folder.layout.journal)
         let events = try journal.runEvents()
         if !events.endComplete {
             // A run that became longer may still have the table of its former end.
-            paragraphs.append("stopped before the end; the same command continues from the last checkpoint")
+            warnings.append("stopped before the end; the same command continues from the last checkpoint")
         } else if includingEvaluation,
             let table = try? String(contentsOfFile: folder.layout.evaluationTable, encoding: .utf8)
         {
             paragraphs.append(table.trimmingCharacters(in: .newlines))
         }
         if let verdict = unhealthyVerdict(events) {
-            paragraphs.append("the student is \(verdict); the manual page Health says what to change")
+            warnings.append("the student is \(verdict); the manual page Health says what to change")
         }
+        paragraphs += warnings
         let stages = StageTimes.seconds(events)
         if !stages.isEmpty {
             paragraphs.append(Rows.text(stages.map { ($0.stage, shortDuration(seconds: $0.seconds)) }))
         }
         paragraphs.append(Rows.text(files(isComplete: events.endComplete).map { ("wrote", $0) }))
-        return paragraphs.joined(separator: "\n\n")
+        print(result: paragraphs.joined(separator: "\n\n"), warnings: warnings)
     }
 
     /// The last verdict on the student's health if it was `unhealthy`, or nil.

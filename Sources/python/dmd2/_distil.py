@@ -71,7 +71,7 @@ def distil(
             student learns it, and needs no second pass. Messages call it `distil.teacherGuidance`.
         unconditional: What stood for no condition in the model's training: a number such as the label -1, or an array
             such as the embedding of an empty prompt. With several conditions, give a dictionary of those that change.
-            It may also hold `None` for one, or a flag of the model. Messages call it `network.unconditional`.
+            It may also hold `None` for one, or a flag of the model.
         guided_times: The range of the model's time in which guidance holds. Messages call it `network.guidedTimes`.
         mask: The name of a condition that is 1 for the entries to generate, and 0 for padding, gaps and known entries.
             The model gets it only if it has an argument of this name. Messages call it `data.mask`.

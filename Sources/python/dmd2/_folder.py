@@ -21,29 +21,37 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from functools import lru_cache
 from pathlib import Path
 
 from ._messages import BAD_DATA, UNUSABLE_FOLDER, Error, explained
+from ._programs import command
 from ._types import Data, PathName
 
 DIGEST_LENGTH = 16
 KEYS = {"data": "data.source", "model": "teacher.weights", "features": "distil.features", "samples": "teacher.samples"}
 TASK_NUMBERS = ("OMPI_COMM_WORLD_RANK", "PMI_RANK", "SLURM_PROCID", "RANK")
 OTHERS = {"data": "other data or conditions", "model": "another model or other weights"}
+# What a migration could not write, by the path of its file.
+unwritten: dict[Path, Data] = {}
 
 
-def recorded(run: Path, key: str) -> str:
-    """A single value of `run.yaml`, which has a line for each key. Empty if there is none."""
-    file, (section, name) = run / "run.yaml", key.split(".")
-    pattern = rf'^{section}:\n(?:  .*\n)*?  {name}: (?:"((?:\\.|[^"\\])*)"|(\S+))'
-    found = re.search(pattern, file.read_text("utf-8"), re.MULTILINE) if file.is_file() else None
-    return re.sub(r"\\(.)", r"\1", found[1] or found[2] or "") if found else ""
+def recorded(run: Path, key: str) -> Data:
+    """What `run.yaml` says, as a text or a list of texts. Empty if it has no such key."""
+    file = run / "run.yaml"
+    return _recorded_keys(run, file.read_bytes()).get(key, "") if file.is_file() else ""
+
+
+@lru_cache
+def _recorded_keys(run: Path, _content: bytes) -> dict[str, Data]:
+    """The file's content only tells the cache when to ask again."""
+    return json.loads(command("config", "--json", run, shows_progress=False))
 
 
 def read_json(path: Path) -> Data:
     """None if there is no such file."""
     with explained(f"{path} is damaged", ValueError, cure="restore it from a copy of the run", code=BAD_DATA):
-        return json.loads(path.read_bytes()) if path.exists() else None
+        return unwritten.get(path) or (json.loads(path.read_bytes()) if path.exists() else None)
 
 
 def stored_input(run: Path, kind: str) -> Path | None:

@@ -2,13 +2,12 @@
 
 import json
 import os
-import re
 import signal
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
@@ -16,52 +15,10 @@ from ._messages import Error, warn
 from ._progress import Progress, shown
 from ._types import Data
 
-# What a run says when all is well. Every other note is a warning, so that no new kind of doubt can go unseen.
-ROUTINE = re.compile(
-    "|".join(
-        [
-            r"(found|chose) .*",
-            r"(\w+ [\d,]+ steps? in [^,]+, )+evaluate in .*",
-            r"training runs at .*",
-            r".* has these choices",
-            r"learns [^;]*",
-            r"in the samples as in the data, .*",
-            r"samples have gaps in .*",
-            r"the student (starts from|is that of update) .*",
-            r".*; for other conditions the student returns the status .*",
-            r"the showers .*; they .*",
-            r"with network\.prediction [^;]*; its samples have [^;]*",
-            r"\d+ ranks? with [^;]*; a rank needs [^;]*",
-            r"starting|waiting for \d+ of \d+ ranks|finished",
-            r"[\d,]+ (example|event)s? of .*",
-            r".*: [\d,]+ pictures?\b.*, (data\.classes:|with captions) .*",
-            r"the teacher is .*, SHA-256 \w+",
-            r"values from [^;]*; scaled so that [^;]*",
-            r"the (machines exchange data over|networks compute on) .*",
-            r"the finished student and its report are kept .*",
-            r"\S+ is \d+ now, \d+ before: .*",
-        ]
-    )
-)
-BAD_ENDING = re.compile(
-    r"^(?:the student is unhealthy|stopped before the end|The student (?:copies|may copy|is judged worse)).*",
-    re.MULTILINE,
-)
-# The command's cures, as a caller in Python follows them.
-CURES = {
-    r"--(fresh|named)": r"\1=True",
-    r"--allow-copies": "allow_copies=True",
-    r"more --minutes": "more minutes",
-    r"give it --minutes (\d+)": r"give it minutes=\1",
-    r"say it in network\.unconditional": "say it as unconditional=...",
-    r"teacher\.mustFitData false": 'settings={"teacher.mustFitData": False}',
-    r"set another run\.folder": "name another folder",
-    r"--set ([a-z]+\.\w+)=(\d+|NUMBER)\b": r'settings={"\1": \2}',
-    r"--set '([a-z]+\.\w+)=\[a, b\]'": r'settings={"\1": ["a", "b"]}',
-    r"--set ([a-z]+\.\w+)\b(?!=)": r"\1 in settings",
-    r"--(labels|prompt)\b": "conditions",
-    r" \(see dmd2 [\w ]*--help\)": "",
-}
+# What a caller in Python writes for the options and keys that messages name.
+ARGUMENTS = {"fresh": "fresh=True", "named": "named=True", "allow-copies": "allow_copies=True", "minutes": "minutes"}
+ARGUMENTS |= {"labels": "conditions", "prompt": "conditions", "set": "settings"}
+ARGUMENTS |= {"run.folder": "folder", "network.unconditional": "the argument unconditional"}
 
 
 def main() -> None:
@@ -86,12 +43,7 @@ def command(*arguments: object, shows_progress: bool | None = None) -> str:
     Its doubts always become warnings. By default, only a command that takes long shows progress.
     """
     with shown(f"dmd2 {arguments[0]}", shows_progress is not False, 0 if shows_progress else 5) as progress:
-        ending = _follow([_program(), *map(str, arguments)], progress, tells_routine=bool(shows_progress))
-    if shows_progress:
-        print("\n" + _for_python(ending))
-    for doubt in BAD_ENDING.findall(ending):
-        warn(_for_python(doubt))
-    return ending
+        return _follow([_program(), *map(str, arguments)], progress, tells_routine=bool(shows_progress))
 
 
 def assignments(keys: Mapping[str, object]) -> list[str]:
@@ -104,41 +56,63 @@ def assignments(keys: Mapping[str, object]) -> list[str]:
 
 
 def _follow(words: list[str], progress: Progress, tells_routine: bool) -> str:
-    # The last notes of a command that fails are its reasons. So they wait until it is seen to go on.
-    notes: list[str] = []
+    # The last warnings of a command that fails are its reasons. So they wait until it is seen to go on.
+    doubts: list[str] = []
 
-    def pass_on_notes() -> None:
-        while notes:
-            warn(_for_python(notes.pop(0)))
+    def pass_on_doubts() -> None:
+        while doubts:
+            warn(doubts.pop(0))
 
     with tempfile.TemporaryFile("w+") as output:
         with _started(words, output) as process:
-            for line in filter(None, map(str.rstrip, process.stderr or ())):
-                text, begins = re.subn(r"^dmd2[\w-]*: (warning: )?", "", line)
-                if step := re.match(r"([^:]+), step (\d+)/(\d+)", line):
-                    pass_on_notes()
-                    progress.step(step[1], int(step[2]), int(step[3]))
-                elif ROUTINE.fullmatch(text):
-                    pass_on_notes()
-                    if tells_routine:
-                        progress.say(text)
-                elif text not in notes and not line.startswith("still "):
-                    notes.append(text if begins or not notes else f"{notes.pop()}\n{text}")
+            for message in map(_message, filter(str.strip, process.stderr or ())):
+                text = "".join(map(_in_python, message.get("parts", [message])))
+                if message["kind"] in ("warning", "failure"):
+                    doubts += [] if text in doubts else [text]
+                    continue
+                pass_on_doubts()
+                if message["kind"] == "progress":
+                    progress.step(text, message["step"], message["steps"])
+                elif tells_routine and message["kind"] == "result":
+                    progress.say("\n" + text, sys.stdout)
+                elif tells_routine:
+                    progress.say(text)
         if process.returncode:
-            raise Error(_for_python("\n".join(notes)) or f"dmd2 ended with {process.returncode}", process.returncode)
-        pass_on_notes()
+            raise Error("\n".join(doubts) or f"dmd2 ended with {process.returncode}", process.returncode)
+        pass_on_doubts()
         output.seek(0)
         return output.read()
 
 
+def _message(line: str) -> dict[str, Data]:
+    """Libraries and crashes write plain lines, which count as warnings."""
+    with suppress(ValueError):
+        if isinstance(message := json.loads(line), dict) and message.keys() >= {"kind", "text"}:
+            return message
+    return {"kind": "warning", "text": line.rstrip()}
+
+
+def _in_python(part: Mapping[str, str]) -> str:
+    """A part of a message, with an argument in place of an option or a key."""
+    option, key, value = (part.get(name, "") for name in ("option", "key", "value"))
+    if option and key:
+        return f'settings={{"{key}": {_literal(value)}}}' if value else f"{key} in settings"
+    if (argument := ARGUMENTS.get(option or key)) is None:
+        return part["text"]
+    return f"{argument}={value}" if value else argument
+
+
+def _literal(value: str) -> str:
+    """A value of YAML in Python. Capitals stand for something that the reader fills in."""
+    if value.startswith("["):
+        return f"[{', '.join(_literal(entry.strip()) for entry in value[1:-1].split(',') if entry)}]"
+    if value in ("true", "false"):
+        return value.title()
+    return value if value.isupper() or value.lstrip("-")[:1].isdigit() else f'"{value}"'
+
+
 def _program() -> str:
     return str(Path(os.environ.get("DMD2_PROGRAMS") or Path(__file__).parent / "lib/dmd2", "dmd2"))
-
-
-def _for_python(text: str) -> str:
-    for pattern, cure in CURES.items():
-        text = re.sub(pattern, cure, text)
-    return text
 
 
 @contextmanager
@@ -148,7 +122,7 @@ def _started(words: list[str], output: IO[str]) -> Iterator[subprocess.Popen[str
         # In a session of its own, it gets Ctrl-C only once, and has time to save when Jupyter kills its kernel's group.
         process = subprocess.Popen(
             words,
-            env=os.environ | {"DMD2_OWN_RUN": "1"},  # A launcher's other tasks belong to the caller.
+            env=os.environ | {"DMD2_MESSAGES": "json", "DMD2_OWN_RUN": "1"},  # A launcher's tasks are the caller's.
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.PIPE,

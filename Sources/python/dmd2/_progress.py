@@ -33,8 +33,8 @@ class Progress:
                 bar.reset()
         bar.update(done - bar.n)
 
-    def say(self, text: str) -> None:
-        self._bar.write(text, _stream())
+    def say(self, text: str, stream: Data = None) -> None:
+        self._bar.write(text, stream or _stream())
 
 
 @contextmanager
