@@ -2,9 +2,7 @@
 
 import sys
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
-from pathlib import Path
 
 import numpy as np
 
@@ -30,22 +28,6 @@ class Examples:
 
     def __len__(self) -> int:
         return len(self.arrays[self.value_names[0]])
-
-    def are_stored_in(self, folder: Path) -> bool:
-        """True if f0eca60 made that folder of these data, with other codings and without times that are objects."""
-        with suppress(KeyError, Error, OSError), np.load(folder / "data.npz") as stored:
-            form = Form.read(folder / "form.json")
-            arrays = {own.name: own.coding.encode(self.columns[own.name], own.name) for own in form.fields}
-            added = [own.coding for own in self.form.fields if own.name not in arrays]
-            return (
-                all(isinstance(own, Times) and own.dtype.endswith(("object", "[pyarrow]")) for own in added)
-                and all(
-                    a.shape == stored[name].shape and a.tobytes() == stored[name].tobytes()
-                    for name, a in arrays.items()
-                )
-                and form.conditions == self.form.conditions
-            )
-        return False
 
     @property
     def value_names(self) -> list[str]:

@@ -8,14 +8,14 @@ from pathlib import Path
 
 from ._arrays import save
 from ._call import Call, Signature
-from ._earlier import earlier_keys, earlier_source
 from ._examples import Examples, column_labels, read_examples
 from ._export import TRIAL_COUNT, call_for, frozen_parameters, write_checked, write_features
-from ._folder import Folder, recorded, stored_input
+from ._folder import Folder, stored_input
 from ._form import by_name
 from ._graph import Graph
 from ._guidance import Unconditional
 from ._messages import BAD_DATA, Error, listed, warn
+from ._migrations import keys_of_loose_inputs, loose_data, same_data
 from ._nests import flattened
 from ._programs import assignments
 from ._progress import shown
@@ -79,10 +79,10 @@ class Inputs:
             keys["network.unconditional"] = Unconditional(self.unconditional, inputs, {}).words
         if is_path(data):
             keys["data.conditions"] = self._conditions_of_file()
-        elif folder.continues and (source := earlier_source(folder.run)):
+        elif folder.continues and (source := loose_data(folder.run)):
             if self.features is not None or self.samples is not None:
                 raise folder.refusal("no features and no samples")
-            keys |= earlier_keys(folder, source, self._module, data, self.conditions)
+            keys |= keys_of_loose_inputs(folder, source, self._module, data, self.conditions)
         else:
             self._open_containers(data)
             data = blank_data(self.shape, self.conditions) if self._draws_data else data
@@ -216,15 +216,10 @@ def _digest(*files: Path) -> str:
 
 
 def _stored_data(folder: Folder, examples: Examples) -> Path:
-    is_earlier = folder.continues and recorded(folder.run, "run.defaults") == "6"
-    kept = stored_input(folder.run, "data") if is_earlier else None
     with folder.draft() as draft:
         examples.form.write(draft / "form.json")
         digest = _digest(draft / "form.json", save(examples.arrays, draft / "data.npz"))
-        # Comparing the arrays copies them, so the digest comes first.
-        if kept and not f"data-{digest}".startswith(kept.name) and examples.are_stored_in(kept):
-            return kept / "data.npz"
-        return folder.keep(draft, "data", digest) / "data.npz"
+        return (same_data(folder, examples, digest) or folder.keep(draft, "data", digest)) / "data.npz"
 
 
 def _stored_features(folder: Folder, features: Module, examples: Examples) -> Path:

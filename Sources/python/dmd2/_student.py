@@ -12,11 +12,11 @@ import numpy as np
 
 from ._arrays import plain, save
 from ._call import Call, Signature
-from ._earlier import earlier_source
 from ._folder import read_json, recorded, stored_input
 from ._form import Form, by_name
 from ._graph import Graph
 from ._messages import BAD_DATA, Error, listed, warn
+from ._migrations import convert, loose_data
 from ._programs import command
 from ._sampler import load_weights, sampler
 from ._types import Data, Module, PathName
@@ -45,6 +45,7 @@ class Student:
         if not place.is_dir():
             raise Error(f"{folder} is not a folder; name that of a run")
         self.run = place / "run" if (place / "run").is_dir() else place
+        convert(self.run)
 
     def __repr__(self) -> str:
         return f"dmd2.Student({str(self.run)!r})"
@@ -180,17 +181,16 @@ class Student:
             if (stored / "form.json").exists():
                 return Form.read(stored / "form.json").as_learnt(self.run / "latents/transform.json")
             warn(f"{stored / 'form.json'} is gone, so samples lack the data's types; keep it beside the run")
-        if (source := earlier_source(self.run)) and source.suffix == ".csv" and source.exists():
+        if (source := loose_data(self.run)) and source.suffix == ".csv":
             return Form("frame")
         table = (self._json("latents/source.json") or {}).get("form") or {}
         return Form("dictionary" if "values" in table.get("columns", []) else "array")
 
     def _picture_options(self, conditions: list[Data]) -> list[str]:
         """Classes are given by their names or their numbers."""
-        if recorded(self.run, "network.textChannels") != "0" or recorded(self.run, "network.type") in PUBLISHED:
+        if int(recorded(self.run, "network.textChannels") or 0) or recorded(self.run, "network.type") in PUBLISHED:
             return [f"--prompt={caption}" for caption in conditions]
-        # Versions up to f0eca60 left the names out of the runs that they kept inside another.
-        names = self._json("classes.json") or self.run.match("teacher-*") and self._json("../classes.json") or []
+        names = self._json("classes.json") or []
         labels = [names.index(str(given)) if str(given) in names else given for given in conditions]
         are_numbered = any(name.isdigit() for name in names)
         for given, label in zip(conditions, labels, strict=True):

@@ -18,17 +18,14 @@ KINDS = ("datetime", "timedelta", "date", "time", "period")
 
 @dataclass
 class Times:
-    """`dmd2` gets them on the clock of the zone `clock`. The step is the longest that leads from `first` to all.
-
-    The forms of f0eca60 have no `kind`, and their zone in `dtype`.
-    """
+    """`dmd2` gets them on the clock of the zone `clock`. The step is the longest that leads from `first` to all."""
 
     dtype: str
+    kind: str
+    zone: Data
+    clock: Data
     first: Data = None
     step: Data = None
-    kind: str | None = None
-    zone: Data = None
-    clock: Data = None
 
     @classmethod
     def of(cls, column: Data, kind: str, name: str, others: Sequence[tuple[Data, Times]]) -> Times:
@@ -45,7 +42,7 @@ class Times:
             if not ((own < beside).any() and (own > beside).any()):
                 clock = from_json(coding.clock)
         is_plain = isinstance(column.dtype, pandas.DatetimeTZDtype)
-        coding = cls("" if is_plain else str(column.dtype), kind=kind, zone=to_json(zone), clock=to_json(clock))
+        coding = cls("" if is_plain else str(column.dtype), kind, to_json(zone), to_json(clock))
         times = coding.encode(own, name)
         ticks = np.unique(times.view(np.int64))
         # Differences of nanoseconds need all 64 bits.
@@ -54,26 +51,20 @@ class Times:
         coding.step = to_json(pandas.Timedelta(np.array([step], times.dtype.str.replace("M8", "m8"))[0]))
         return coding
 
-    def _zones(self) -> tuple[Data, Data]:
-        earlier = None if self.kind else getattr(pandas.api.types.pandas_dtype(self.dtype), "tz", None)
-        return earlier or from_json(self.zone), earlier or from_json(self.clock)
-
     def encode(self, values: Data, name: str) -> Array:
         with explained(f"{name} takes times such as {from_json(self.first)}", TypeError, ValueError, code=BAD_DATA):
             times = self._moments(without_arrow(as_series(values)))
-        zone, clock = self._zones()
+        zone, clock = from_json(self.zone), from_json(self.clock)
         if zone is None:
             return (times.dt.tz_localize(None) if getattr(times.dtype, "tz", None) else times).to_numpy()
         times = (times if times.dt.tz else _in_zone(times, zone)).dt.tz_convert(clock)
         wall = times.dt.tz_localize(None)
         # An hour comes twice when summer time ends. The second counts as its end, so that the clock never goes back.
-        again = (_in_zone(wall, clock) < times) & (self.kind is not None)
+        again = _in_zone(wall, clock) < times
         return wall.mask(again, wall[again].dt.floor("h") + np.timedelta64(1, "h")).to_numpy()
 
     def _moments(self, column: Data) -> Data:
         match self.kind:
-            case None:
-                return typed(column, self.dtype)
             case "period":
                 return column.astype(self.dtype).dt.to_timestamp()
             case "date":
@@ -91,7 +82,7 @@ class Times:
         times = pandas.Series(
             np.where(np.isnat(array), ticks, ticks - rest + size * (rest > size // 2)).view(array.dtype)
         )
-        zone, clock = self._zones()
+        zone, clock = from_json(self.zone), from_json(self.clock)
         if zone is not None:
             times = _in_zone(times, clock).dt.tz_convert(zone)
         if self.kind in ("date", "time"):
