@@ -3,20 +3,20 @@
 package enum DataFormat: Sendable, Equatable {
     /// Arrays or a table: see ``ArrayFile``.
     case arrays
-    /// A folder of ``LMDBImages``.
+    /// A folder of ``ByteImages`` in LMDB.
     case lmdb
     /// A folder, a tar or a zip file with pictures, or a TIFF file with several: see ``PictureSurvey``.
     case pictures
     /// A ``PromptList``.
     case prompts
-    /// A file in the format of ``IDXImages`` or ``DigitsRecords``.
+    /// An IDX file of ``ByteImages``, or ``DigitsRecords``.
     case records
 
     package init(at path: String) {
         if ArrayFile.isAt(path) {
             self = .arrays
         } else if DataFile.isFolder(path) {
-            self = LMDBImages.isAt(path) ? .lmdb : .pictures
+            self = ByteImages.isLMDB(path) ? .lmdb : .pictures
         } else {
             switch FileExtension.of(path) {
             case "tar", "zip": self = .pictures

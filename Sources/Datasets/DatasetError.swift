@@ -4,10 +4,6 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The file is open, but it can no longer be read.
     case readFailed(path: String, reason: String)
     case unknownKind(source: String)
-    /// The compressed data ends early.
-    case truncated(source: String, completeRows: Int)
-    /// The compressed data contradicts its own checksum or format.
-    case corrupt(source: String, completeRows: Int)
     case badPicture(path: String, reason: String)
     case badPictures(count: Int, tried: Int, first: String)
     case empty(source: String)
@@ -16,9 +12,9 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
     case labelsNotNamed(source: String)
     /// The file does not begin like an IDX file of bytes with this number of dimensions. `start` are its first bytes.
     case notIDX(source: String, start: String, dimensions: ClosedRange<Int>)
-    /// A file of values ends before its header says so, after `byteCount` bytes of content.
+    /// A file ends before its header or its compression says so, after `byteCount` bytes of content.
     case truncatedFile(source: String, byteCount: Int)
-    /// The compressed data of a file of values contradicts its own checksum or format.
+    /// The compressed data of a file contradicts its own checksum or format.
     case corruptFile(source: String)
     case excess(source: String, byteCount: Int)
     /// Two files or arrays have different numbers of examples, so they do not belong together.
@@ -50,10 +46,6 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
         case .unknownKind(let source):
             "\(source) is not a file that data.source can name; use a folder of pictures, or a file that ends in .zip, .tar, "
                 + ".h5, .nc, .npy, .npz, .csv or .tsv (unpack .tar.gz with `gunzip`)"
-        case .truncated(let source, let rows):
-            "\(source) is truncated after row \(rows); copy it again from its origin"
-        case .corrupt(let source, let rows):
-            "\(source) is damaged after row \(rows): its checksum does not match; copy it again from its origin"
         case .badPicture(let path, let reason):
             "\(path) is not a complete picture (\(reason)); replace it, or take it out of the data"
         case .badPictures(let count, let tried, let first):

@@ -38,19 +38,14 @@ package enum DigitsRecords {
 
     /// Decodes the bytes of a file; `source` names it in errors. A value v becomes v / 8 - 1.
     package static func decode(_ file: [UInt8], source: String) throws(DatasetError) -> LabelledImages {
-        if IDXFile.isIDX(file) { throw .labelsNotNamed(source: source) }
-        guard GzipDecoder.isGzip(file) else { throw .unknownKind(source: source) }
-        let (text, ending) = GzipDecoder.decode(file)
+        let content = FileContent(file, name: source)
+        let text = try content.allBytes()
         if IDXFile.isIDX(text) { throw .labelsNotNamed(source: source) }
-        let newline = UInt8(ascii: "\n")
-        switch ending {
-        case .complete: break
-        case .truncated: throw .truncated(source: source, completeRows: text.count { $0 == newline })
-        case .corrupt: throw .corrupt(source: source, completeRows: text.count { $0 == newline })
-        }
+        guard GzipDecoder.isGzip(file) else { throw .unknownKind(source: source) }
+        try content.checkIsWhole()
         var pixels: [Float] = []
         var labels: [Int] = []
-        for (index, row) in text.split(separator: newline).enumerated() {
+        for (index, row) in text.split(separator: UInt8(ascii: "\n")).enumerated() {
             let (values, label) = try decodeRow(row, number: index + 1, source: source)
             pixels += values.map { Float($0) / 8 - 1 }
             labels.append(label)

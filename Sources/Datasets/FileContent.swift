@@ -7,7 +7,7 @@ package struct FileContent: Sendable {
     /// The name of the file in errors.
     let name: String
     /// How the compressed data ended.
-    private(set) var ending = GzipDecoder.Ending.complete
+    private var ending = GzipDecoder.Ending.complete
     /// Nil if the content is in memory, as far as it can be decompressed.
     private var file: OpenFile?
     private var memory: [UInt8] = []
@@ -38,6 +38,12 @@ package struct FileContent: Sendable {
     /// The number of bytes in the content, and of those that are kept in memory.
     var count: Int { file?.byteCount ?? memory.count }
     var memoryByteCount: Int { memory.count }
+
+    /// Throws: if the compressed data end early, or contradict their checksum.
+    func checkIsWhole() throws(DatasetError) {
+        if ending == .truncated { throw .truncatedFile(source: name, byteCount: count) }
+        if ending == .corrupt { throw .corruptFile(source: name) }
+    }
 
     package func allBytes() throws(DatasetError) -> [UInt8] { try bytes(0..<count) }
 

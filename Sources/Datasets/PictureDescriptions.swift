@@ -1,5 +1,4 @@
 import Foundation
-import SwiftCSV
 
 /// The captions of pictures in a file: `metadata.jsonl` with a line of JSON for each picture, or a table
 /// `metadata.csv`. This is the layout of Hugging Face's `imagefolder`.
@@ -92,42 +91,42 @@ struct CaptionTable {
     /// Lines above the one with the names of the columns, such as a title.
     private static let mostTitles = 20
 
-    /// The rows of a table below the names of its columns. Lines are counted as if each row had a single one.
+    /// The rows of a table below the names of its columns.
     private static func table(_ text: String, _ source: String) throws(DatasetError) -> [Line] {
-        // The last text would go on to the end of the file.
-        guard text.utf8.count(where: { $0 == UInt8(ascii: "\"") }) % 2 == 0 else { throw .notCSV(source: source) }
+        let content = FileContent(Array(text.utf8), name: source)
+        var hasNames = false
         // Spreadsheets separate columns as it is usual in their country.
-        for delimiter in [CSVDelimiter.comma, .semicolon, .tab, "|"] {
-            guard let start = try? rows(text, delimiter, most: mostTitles) else { continue }
-            for (title, names) in start.enumerated() {
-                guard let name = find(nameKeys, among: names), let caption = find(textKeys, among: names) else {
-                    continue
-                }
-                guard let rows = try? rows(text, delimiter, most: nil) else { throw .notCSV(source: source) }
-                return try rows.enumerated().dropFirst(title + 1)
-                    .filter { !$1.allSatisfy { $0.allSatisfy(\.isWhitespace) } }
-                    .map { index, row throws(DatasetError) in
-                        guard row.dropFirst(names.count).allSatisfy(\.isEmpty) else {
-                            throw .wrongColumnCount(
-                                source: source, row: index + 1, count: row.count, expected: names.count)
-                        }
-                        return Line(
-                            number: index + 1, name: row.indices.contains(name) ? row[name] : nil,
-                            text: row.indices.contains(caption) ? row[caption] : "")
-                    }
+        for separator in ",;\t|".utf8 {
+            var records = TextRecords(content, separator: separator)
+            records.knowsComments = false
+            while records.place.line <= mostTitles, (try? records.next()) == true {
+                let keys = records.cells.indices.map { records[$0].word }
+                guard let name = find(nameKeys, among: keys) else { continue }
+                hasNames = true
+                guard let caption = find(textKeys, among: keys) else { continue }
+                return try rows(&records, name: name, caption: caption, source)
             }
         }
-        guard let names = (try? EnumeratedCSV(string: text, loadColumns: false))?.header else {
-            throw .notCSV(source: source)
-        }
-        if names.allSatisfy(\.isEmpty) { throw .empty(source: source) }
-        throw .missingText(source: source, line: 1, key: find(nameKeys, among: names) == nil ? "file_name" : "text")
+        if text.allSatisfy(\.isWhitespace) { throw .empty(source: source) }
+        throw .missingText(source: source, line: 1, key: hasNames ? "text" : "file_name")
     }
 
-    /// All rows, or the first ones.
-    private static func rows(_ text: String, _ delimiter: CSVDelimiter, most: Int?) throws -> [[String]] {
-        let table = try EnumeratedCSV(string: text, delimiter: delimiter, loadColumns: false, rowLimit: most)
-        return [table.header] + table.rows
+    /// The rows below the present record, which has the names. `name` and `caption` are the places of their columns.
+    private static func rows(_ records: inout TextRecords, name: Int, caption: Int, _ source: String)
+        throws(DatasetError) -> [Line]
+    {
+        let columnCount = records.cells.count
+        var lines: [Line] = []
+        while try records.next() {
+            let (line, count) = (records.place.line, records.cells.count)
+            if records.hadStrayQuotation { throw .notCSV(source: source) }
+            guard records.cells.dropFirst(columnCount).allSatisfy(\.isEmpty) else {
+                throw .wrongColumnCount(source: source, row: line, count: count, expected: columnCount)
+            }
+            func cell(_ place: Int) -> String { place < count ? records[place].word : "" }
+            if !records.isEmpty { lines.append(Line(number: line, name: cell(name), text: cell(caption))) }
+        }
+        return lines
     }
 }
 

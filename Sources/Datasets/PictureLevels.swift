@@ -14,7 +14,7 @@ package struct PictureLevels: Codable, Sendable, Equatable {
 
     /// For pictures of up to 8 bits.
     package var bytes = Range(black: 0, white: 255)
-    /// For all others. Nil means all numbers that their bits can hold, as in runs of earlier versions.
+    /// For all others. Nil means all numbers that their bits can hold.
     package var others: Range?
 
     package init() {}
@@ -131,8 +131,7 @@ extension PictureValues {
         var sampleCount = 0
         var isRead = [Bool](repeating: false, count: pictures.count)
         for most in [Self.mostBytePictures, Self.mostPictures] {
-            let number = min(most, pictures.count)
-            for index in (0..<number).map({ $0 * pictures.count / number }) where !isRead[index] {
+            for index in pictures.indices.spread(atMost: most) where !isRead[index] {
                 guard sampleCount < Self.mostSamples else { return }
                 isRead[index] = true
                 guard let picture = try? pictures[index].picture() else {

@@ -35,7 +35,7 @@ extension TarMember {
             let content = start..<start + size
             place = content.upperBound + (TarHeader.byteCount - size % TarHeader.byteCount) % TarHeader.byteCount
             switch header.kind {
-            case .longName: longName = TarHeader.text(try file.bytes(content)[...])
+            case .longName: longName = String(utf8OrLatin1: try file.bytes(content)[...])
             case .records:
                 guard let records = paxRecords(try file.bytes(content)) else { throw .corruptFile(source: file.path) }
                 (longName, longSize) = (records["path"] ?? longName, records["size"].flatMap { Int($0) } ?? longSize)
@@ -85,21 +85,14 @@ private struct TarHeader {
             }
         // GNU has times where POSIX has the first part of a long name.
         let isPOSIX = block[257..<263].elementsEqual(Array("ustar\0".utf8))
-        let folder = isPOSIX ? Self.text(block[345..<500]) : ""
-        name = (folder.isEmpty ? "" : folder + "/") + Self.text(block[0..<100])
-    }
-
-    /// The text before the first zero byte.
-    static func text(_ field: ArraySlice<UInt8>) -> String {
-        let bytes = field.prefix { $0 != 0 }
-        // Names in old encodings must at least stay different.
-        return String(validating: bytes, as: UTF8.self) ?? String(latin1: bytes)
+        let folder = isPOSIX ? String(utf8OrLatin1: block[345..<500]) : ""
+        name = (folder.isEmpty ? "" : folder + "/") + String(utf8OrLatin1: block[0..<100])
     }
 
     /// Octal digits, or a binary number if the first bit is set.
     private static func number(_ field: ArraySlice<UInt8>) -> Int? {
         guard field.first.map({ $0 & 0x80 != 0 }) == true else {
-            return Int(text(field).trimmingCharacters(in: .whitespaces), radix: 8)
+            return Int(String(field: field).trimmingCharacters(in: .whitespaces), radix: 8)
         }
         // Seven bytes hold any size that a file can have.
         guard field.dropLast(7).elementsEqual([0x80, 0, 0, 0, 0]) else { return nil }

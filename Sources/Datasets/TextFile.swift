@@ -27,3 +27,14 @@ enum TextFile {
         return (lines.firstIndex { String(validating: $0, as: UTF8.self) == nil } ?? 0) + 1
     }
 }
+
+extension String {
+    /// Each byte is the letter of that number.
+    init(latin1 bytes: some Sequence<UInt8>) { self.init(UnicodeScalarView(bytes.map(Unicode.Scalar.init))) }
+
+    /// The text before the first zero byte. Names in old encodings at least stay different.
+    init(utf8OrLatin1 field: ArraySlice<UInt8>) {
+        let bytes = field.prefix { $0 != 0 }
+        self = String(validating: bytes, as: UTF8.self) ?? String(latin1: bytes)
+    }
+}

@@ -41,6 +41,13 @@ struct CaptionTableTests {
             ])
     }
 
+    @Test("A name may begin with #, and a text may have inches")
+    func signs() throws {
+        let found = try rows("file_name,text\n#1.png,\"a, b\"\n2.png,a 12\" record", "metadata.csv")
+        #expect(
+            found == [.init(fileName: "#1.png", caption: "a, b"), .init(fileName: "2.png", caption: "a 12\" record")])
+    }
+
     @Test("A picture without a text has no caption")
     func missing() throws {
         let objects = """
@@ -66,7 +73,10 @@ struct CaptionTableTests {
                 ", row 2: 3 columns, expected 2; put texts with commas"
             ),
             ("file_name,text\n1.png,\"a\"red house", " has a quotation mark in a wrong place;"),
-            ("file_name,text\n1.png,\"a red house\n2.png,fox", " has a quotation mark in a wrong place;"),
+            (
+                "file_name,text\n1.png,\"a red house\n2.png,fox",
+                ", line 2 cannot be used: a quotation mark is never closed;"
+            ),
         ])
     func badTable(text: String, problem: String) {
         expectRefusal(text, "metadata.csv", problem)

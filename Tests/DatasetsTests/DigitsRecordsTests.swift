@@ -44,16 +44,13 @@ struct DigitsRecordsTests {
         expectError(.unknownKind(source: "x")) { try DigitsRecords.decode(bytes, source: "x") }
     }
 
-    @Test("A truncated file is refused with the number of rows that are complete")
+    @Test("A truncated file is refused")
     func truncated() throws {
         let whole = [UInt8](try Data(contentsOf: URL(filePath: Self.original)))
         for count in [2, 9, 100, whole.count / 2, whole.count - 9, whole.count - 1] {
-            expectError(containing: ["truncated after row"]) {
+            expectError(containing: ["x is truncated"]) {
                 try DigitsRecords.decode(Array(whole.prefix(count)), source: "x")
             }
-        }
-        expectError(.truncated(source: "x", completeRows: 1797)) {
-            try DigitsRecords.decode(Array(whole.dropLast()), source: "x")
         }
     }
 
@@ -102,7 +99,7 @@ struct DigitsRecordsTests {
     func members() throws {
         let two = gzip([Self.row + ["7"]]) + gzip([Self.row + ["8"]])
         #expect(try DigitsRecords.decode(two, source: "x").labels == [7, 8])
-        expectError(.corrupt(source: "x", completeRows: 2)) { try DigitsRecords.decode(two + [1, 2, 3], source: "x") }
+        expectError(.corruptFile(source: "x")) { try DigitsRecords.decode(two + [1, 2, 3], source: "x") }
     }
 
     @Test("Windows line ends are accepted")

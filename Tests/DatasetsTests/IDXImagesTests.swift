@@ -9,11 +9,16 @@ private func idx(_ sizes: [Int], _ values: [UInt8]) -> [UInt8] {
         + sizes.flatMap { size in [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: size >> $0) } } + values
 }
 
+private func open(images: String, labels: String, resolution: Int, classes: Int) throws -> ByteImages {
+    try ByteImages(
+        idx: FileContent(path: images), labels: FileContent(path: labels), resolution: resolution, classes: classes)
+}
+
 private func decode(
     _ images: [UInt8], _ labels: [UInt8], resolution: Int, classes: Int = 10
 ) throws -> LabelledImages {
-    let source = try IDXImages(
-        images: FileContent(images, name: "images"), labels: FileContent(labels, name: "labels"),
+    let source = try ByteImages(
+        idx: FileContent(images, name: "images"), labels: FileContent(labels, name: "labels"),
         resolution: resolution, classes: classes)
     return try source.examples(Array(0..<source.count))
 }
@@ -139,7 +144,7 @@ struct IDXImagesTests {
     @Test("A missing file is named")
     func missing() {
         #expect(throws: DatasetError.unreadable(path: "/no/images", reason: "No such file or directory")) {
-            try IDXImages(images: "/no/images", labels: "/no/labels", resolution: 16, classes: 10)
+            try open(images: "/no/images", labels: "/no/labels", resolution: 16, classes: 10)
         }
     }
     /// Writes two files into a folder of their own, which is removed afterwards.
@@ -159,10 +164,10 @@ struct IDXImagesTests {
     func onDisk() throws {
         let whole = try decode(Self.images, Self.labels, resolution: 2)
         try withFiles(Self.images, Self.labels) { images, labels in
-            let source = try IDXImages(images: images, labels: labels, resolution: 2, classes: 10)
+            let source = try open(images: images, labels: labels, resolution: 2, classes: 10)
             #expect(try source.examples([2, 0, 2]) == whole.examples([2, 0, 2]))
             // A byte for each label.
-            #expect(source.memoryByteCount == 3)
+            #expect(source.memoryByteCount == 3 * 8)
         }
     }
 
@@ -170,10 +175,10 @@ struct IDXImagesTests {
     func refusedOnDisk() throws {
         try withFiles(Array(Self.images.dropLast()), Self.labels) { images, labels in
             #expect(throws: DatasetError.truncatedFile(source: images, byteCount: 27)) {
-                try IDXImages(images: images, labels: labels, resolution: 2, classes: 10)
+                try open(images: images, labels: labels, resolution: 2, classes: 10)
             }
             #expect(throws: DatasetError.notIDX(source: labels, start: "0 0 8 1", dimensions: 3...4)) {
-                try IDXImages(images: labels, labels: labels, resolution: 2, classes: 10)
+                try open(images: labels, labels: labels, resolution: 2, classes: 10)
             }
         }
     }
@@ -181,7 +186,7 @@ struct IDXImagesTests {
     @Test("A file that becomes shorter during a run is named")
     func shortened() throws {
         try withFiles(Self.images, Self.labels) { images, labels in
-            let source = try IDXImages(images: images, labels: labels, resolution: 2, classes: 10)
+            let source = try open(images: images, labels: labels, resolution: 2, classes: 10)
             #expect(truncate(images, 22) == 0)
             #expect(throws: DatasetError.truncatedFile(source: images, byteCount: 22)) { try source.examples([1]) }
         }

@@ -13,7 +13,7 @@ struct ExitStatusTests {
             (ConfigurationError.unreadable(path: "a", reason: "b"), .inputMissing),
             (ConfigurationError.faulty([]), .badConfiguration),
             (DatasetError.unreadable(path: "a", reason: "b"), .inputMissing),
-            (DatasetError.truncated(source: "a", completeRows: 1), .badData),
+            (DatasetError.truncatedFile(source: "a", byteCount: 1), .badData),
             (DatasetError.labelsNotNamed(source: "a"), .badConfiguration),
             (DatasetError.countsDiffer(first: "a", firstCount: 1, second: "b", secondCount: 2), .badData),
             (EvaluationError.tooFewSamples(count: 1, needed: 2, features: 1), .badConfiguration),

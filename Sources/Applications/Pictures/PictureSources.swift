@@ -28,7 +28,8 @@ extension PictureKind {
             } else {
                 try DigitsRecords.embedded()
             }
-        guard data.labels.isEmpty || examples is IDXImages else {
+        let isIDX = if case .file(let path) = data.source { DataFormat(at: path) == .records } else { false }
+        guard data.labels.isEmpty || isIDX else {
             throw DataMismatch(
                 found: "classes of its own", wanted: "those of data.labels", cure: "leave data.labels out")
         }
@@ -67,14 +68,16 @@ extension PictureKind {
         switch DataFormat(at: path) {
         case .arrays: throw DatasetError.unusable(source: path, problem: "it holds arrays or a table, not pictures")
         case .lmdb:
-            let images = try LMDBImages(path: path, resolution: side, classes: modelClasses?.count ?? network.classes)
+            let images = try ByteImages(lmdb: path, resolution: side, classes: modelClasses?.count ?? network.classes)
             return modelClasses == nil ? images : ClassCaptions(images)
         case .pictures: return StoredPictures(try survey(of: path), configuration)
         case .prompts: return try PromptList(path: path, shape: network.imageShape)
         case .records:
             return labels.isEmpty
                 ? try DigitsRecords.read(path: path)
-                : try IDXImages(images: path, labels: labels, resolution: side, classes: network.classes)
+                : try ByteImages(
+                    idx: FileContent(path: path), labels: FileContent(path: labels), resolution: side,
+                    classes: network.classes)
         }
     }
 

@@ -229,17 +229,12 @@ package struct ArrayData: Sendable {
     }
 
     private var doubtAboutLayout: String? {
-        if let origin, let other = origin.otherLayout, origin.isReversed {
-            let (first, last) = other == .first ? ("first", "last") : ("last", "first")
-            return "MATLAB's \(first) dimension counts the examples; if its \(last) one does, set data.examples to "
-                + other.rawValue
-        }
-        return switch origin?.otherLayout {
-        case nil, .auto: nil
-        case .first: "if the first dimension counts examples instead, set data.examples to first"
-        case .last: "if the last dimension counts examples instead, set data.examples to last"
-        case .files: "if each file is one example instead, set data.examples to files"
-        }
+        guard let origin, let other = origin.otherLayout else { return nil }
+        let cure = "set data.examples to \(other)"
+        if other == .files { return "if each file is one example instead, \(cure)" }
+        guard origin.isReversed else { return "if the \(other) dimension counts examples instead, \(cure)" }
+        let (first, last) = other == .first ? ("first", "last") : ("last", "first")
+        return "MATLAB's \(first) dimension counts the examples; if its \(last) one does, \(cure)"
     }
 
     package var count: Int { values[0].count }

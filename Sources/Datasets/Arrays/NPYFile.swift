@@ -232,8 +232,3 @@ private indirect enum PythonLiteral {
 
     var integers: [Int] { words.compactMap { Int($0.filter(\.isNumber)) } }
 }
-
-extension String {
-    /// Each byte is the letter of that number.
-    init(latin1 bytes: some Sequence<UInt8>) { self.init(UnicodeScalarView(bytes.map(Unicode.Scalar.init))) }
-}

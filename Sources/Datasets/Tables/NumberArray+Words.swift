@@ -60,7 +60,7 @@ struct WordCoder {
         stride(from: 0, to: bytes.count, by: length).map { start in
             var text = bytes[start..<start + length].prefix { $0 != 0 }
             while text.last == UInt8(ascii: " ") { text.removeLast() }
-            return String(validating: text, as: UTF8.self) ?? String(latin1: text)
+            return String(utf8OrLatin1: text)
         }
     }
 }

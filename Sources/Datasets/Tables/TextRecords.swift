@@ -22,6 +22,10 @@ struct TextRecords {
     private(set) var beginsWithHash = false
     /// True if a cell is in quotation marks.
     private(set) var hasQuotation = false
+    /// True once a cell has had more text right behind its closing quotation mark.
+    private(set) var hadStrayQuotation = false
+    /// False if a record that begins with `#` is like any other.
+    var knowsComments = true
 
     private let content: FileContent
     private let separator: UInt8
@@ -86,9 +90,10 @@ struct TextRecords {
                 if isBegun { text.append(byte) }
             } else if byte == Self.quote, !isBegun, !beginsWithHash {
                 try readQuotation()
+                if let next = try peek(), next != separator, next > Self.blanks { hadStrayQuotation = true }
                 (end, isBegun, hasQuotation) = (text.count, true, true)
             } else {
-                if !isBegun, cells.isEmpty, byte == UInt8(ascii: "#") { beginsWithHash = true }
+                if !isBegun, cells.isEmpty, byte == UInt8(ascii: "#") { beginsWithHash = knowsComments }
                 text.append(byte)
                 (end, isBegun) = (text.count, true)
                 // Each of several files that were joined can begin with a byte-order mark.

@@ -87,11 +87,7 @@ final class TextTable: Sendable {
 
     /// The content in UTF-8. Throws: if it is damaged.
     static func text(of content: FileContent) throws(DatasetError) -> FileContent {
-        switch content.ending {
-        case .complete: break
-        case .truncated: throw .truncatedFile(source: content.name, byteCount: content.count)
-        case .corrupt: throw .corruptFile(source: content.name)
-        }
+        try content.checkIsWhole()
         // UTF-16 and UTF-32 have zeros in all digits.
         guard try content.bytes(0..<min(256, content.count)).contains(0) else { return content }
         return FileContent(

@@ -12,7 +12,7 @@ extension DatasetError: ErrorWithExitStatus {
         // The storage may be back at the next launch.
         case .readFailed: .unexpectedFailure
         case .labelsNotNamed, .noArray, .severalArrays: .badConfiguration
-        case .unknownKind, .truncated, .corrupt, .empty, .wrongColumnCount, .badValue, .notIDX, .truncatedFile,
+        case .unknownKind, .empty, .wrongColumnCount, .badValue, .notIDX, .truncatedFile,
             .corruptFile, .excess, .countsDiffer, .labelOutOfRange, .notTar, .notText, .noPictures, .noPrompts, .notCSV,
             .notJSON,
             .missingText,

@@ -42,7 +42,7 @@ package struct DataSurvey {
     }
 
     private init(lmdbAt path: String) throws(DatasetError) {
-        let images = try LMDBImages(path: path, resolution: Self.cell, classes: nil)
+        let images = try ByteImages(lmdb: path, resolution: Self.cell, classes: nil)
         let members = Dictionary(grouping: images.labels.indices) { images.labels[$0] }
         let rows = min(images.classCount, Self.mostRows)
         let shown = try images.examples((0..<rows).flatMap { (members[$0] ?? []).prefix(Self.columns) })
