@@ -101,14 +101,3 @@ extension EXIFOrientation {
         return turned
     }
 }
-
-extension Raster {
-    /// The picture as the photographer saw it.
-    func upright(from orientation: EXIFOrientation) -> Raster {
-        if orientation.isUpright { return self }
-        let size = orientation.isTransposed ? (width: height, height: width) : (width: width, height: height)
-        return Raster(
-            width: size.width, height: size.height, channels: channels,
-            samples: orientation.upright(samples, width: width, height: height, channels: channels))
-    }
-}

@@ -7,9 +7,9 @@ package enum PictureFile {
     ///
     /// Throws: if the file is of another kind, or not complete.
     package static func decode(_ bytes: [UInt8]) throws(PictureError) -> Picture {
-        if bytes.starts(with: [0xFF, 0xD8]) { return Picture(try JPEGFile.decode(bytes)) }
+        if bytes.starts(with: [0xFF, 0xD8]) { return try JPEGFile.decode(bytes) }
         if bytes.starts(with: "RIFF".utf8), bytes.dropFirst(8).starts(with: "WEBP".utf8) {
-            return Picture(try WebPFile.decode(bytes))
+            return try WebPFile.decode(bytes)
         }
         if bytes.starts(with: "BM".utf8) { return Picture(try BMPFile.decode(bytes)) }
         if TIFFFile.matches(bytes) { return try TIFFFile(bytes).picture() }
@@ -19,11 +19,7 @@ package enum PictureFile {
             let kind = otherKinds.first { bytes.starts(with: $0.start.utf8) }?.name
             throw PictureError(reason: kind ?? "not a picture that can be read; save it as PNG or JPEG")
         }
-        do {
-            return try PNGFile.picture(bytes)
-        } catch {
-            throw PictureError(reason: error.reason)
-        }
+        return try PNGFile.picture(bytes)
     }
 
     /// Other files that are often named like pictures, by signature.
@@ -34,10 +30,12 @@ package enum PictureFile {
     ]
 }
 
-/// A file that is not a picture, or not a complete one.
-package struct PictureError: Error, Sendable, Equatable {
-    /// The fault, in the words of the library that read the file.
+/// A file that is not a complete picture, or a picture that its format cannot hold.
+package struct PictureError: Error, Sendable, Equatable, CustomStringConvertible {
+    /// The fault, in the words of the format's library.
     package let reason: String
+
+    package var description: String { "a picture cannot be converted: \(reason)" }
 }
 
 /// JPEG pictures, read by libjpeg-turbo.
@@ -45,14 +43,14 @@ enum JPEGFile {
     /// The picture in the bytes of a JPEG file, grey or in colour, and upright if the camera was turned.
     ///
     /// Throws: if the file is not complete, or has the four colours of a printer (CMYK).
-    static func decode(_ bytes: [UInt8]) throws(PictureError) -> Raster {
+    static func decode(_ bytes: [UInt8]) throws(PictureError) -> Picture {
         let header = try read(bytes, into: nil)
         let (width, height, channels) = (Int(header.width), Int(header.height), Int(header.channels))
         guard channels != 4 else { throw PictureError(reason: "CMYK colours; save it in RGB") }
         let samples = try [UInt8](count: width * height * channels) { samples throws(PictureError) in
             _ = try read(bytes, into: samples.baseAddress)
         }
-        return Raster(width: width, height: height, channels: channels, samples: samples)
+        return Picture(width: width, height: height, channels: channels, .bytes(samples))
             .upright(from: EXIFOrientation(jpeg: bytes))
     }
 
@@ -74,7 +72,7 @@ enum WebPFile {
     /// become white.
     ///
     /// Throws: if the file is not complete, or is an animation.
-    static func decode(_ bytes: [UInt8]) throws(PictureError) -> Raster {
+    static func decode(_ bytes: [UInt8]) throws(PictureError) -> Picture {
         var header = WebPBitstreamFeatures()
         guard WebPGetFeatures(bytes, bytes.count, &header) == VP8_STATUS_OK else {
             throw PictureError(reason: "damaged WebP file")
@@ -88,7 +86,7 @@ enum WebPFile {
             throw PictureError(reason: "damaged WebP file")
         }
         if storedChannels == 4 { samples = Raster.onWhite(samples, channels: 3) }
-        return Raster(width: width, height: height, channels: 3, samples: samples)
+        return Picture(width: width, height: height, channels: 3, .bytes(samples))
             .upright(from: EXIFOrientation(webP: bytes))
     }
 }

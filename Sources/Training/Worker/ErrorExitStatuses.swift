@@ -31,7 +31,7 @@ extension EvaluationError: ErrorWithExitStatus {
     }
 }
 
-extension PNGError: ErrorWithExitStatus {
+extension PictureError: ErrorWithExitStatus {
     package var exitStatus: ExitStatus { .unexpectedFailure }
 }
 

@@ -14,8 +14,8 @@ func pngRoundTrip(channels: Int) throws {
 @Test("A PNG cut short is an error, not an image")
 func truncatedPNG() throws {
     let bytes = try PNGFile.encode(Raster(width: 8, height: 8, channels: 1, samples: Array(0..<64)))
-    #expect(throws: PNGError.self) { try PNGFile.decode(Array(bytes.prefix(bytes.count / 2))) }
-    #expect(throws: PNGError.self) { try PNGFile.decode([]) }
+    #expect(throws: PictureError.self) { try PNGFile.decode(Array(bytes.prefix(bytes.count / 2))) }
+    #expect(throws: PictureError.self) { try PNGFile.decode([]) }
 }
 
 /// Pictures of one row that Pillow 13 wrote, and what its `alpha_composite` makes of them on white.
