@@ -71,7 +71,6 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
-        .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
     ],
     targets: [
         // C libraries
@@ -106,12 +105,7 @@ let package = Package(
             "Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF", "CDMDTime"],
             plainSettings + [optimisedInDebug]),
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
-        module(
-            "Datasets",
-            [
-                "DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB",
-                .product(name: "SwiftCSV", package: "SwiftCSV"),
-            ]),
+        module("Datasets", ["DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB"]),
         module(
             "Runs", ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams],
             plainSettings + [optimisedForSize]),
