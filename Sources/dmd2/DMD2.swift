@@ -25,10 +25,12 @@ struct DMD2: AsyncParsableCommand {
 
     static func main() async {
         Niceness.keep()
-        if ["run", "config", "doctor", "plan", "bench"].contains(CommandLine.arguments.dropFirst().first),
+        let words = CommandLine.arguments.dropFirst()
+        let onlyReadsKeys = words.first == "config" && words.contains("--json")
+        if ["run", "config", "doctor", "plan", "bench"].contains(words.first), !onlyReadsKeys,
             let warning = CoreBinding.warning()
         {
-            StandardError.write(line: warning, from: "dmd2")
+            StandardError.write(line: warning)
         }
         CoreBinding.switchOff()
         await CommandLineProgram(name: "dmd2", root: Self.self).run()
