@@ -10,7 +10,6 @@ import Synchronization
 struct HostDiscovery: Sendable {
     private let hostFile: String
     private let script: DiscoveryScript?
-    private let environment = ProcessInfo.processInfo.environment
 
     /// How often the hosts are looked up, seconds.
     private static let pollSeconds = 1.0
@@ -19,7 +18,7 @@ struct HostDiscovery: Sendable {
     init?(_ settings: LaunchConfiguration) {
         hostFile = settings.hostFile
         script = settings.discoveryScript.isEmpty ? nil : DiscoveryScript(settings.discoveryScript)
-        guard settings.findsHosts(in: environment) else { return nil }
+        guard settings.findsHosts() else { return nil }
     }
 
     /// The hosts there are now. Throws a `CommandFailure` that says which list cannot be read.
@@ -28,13 +27,7 @@ struct HostDiscovery: Sendable {
         if !hostFile.isEmpty { hosts += try HostFile(hostFile).hosts() }
         if let script { hosts += try script.hosts() }
         guard hostFile.isEmpty, script == nil else { return hosts }
-        do {
-            return try HostListParser.slurmHosts(
-                nodeList: environment["SLURM_JOB_NODELIST"] ?? "",
-                tasksPerNode: environment["SLURM_TASKS_PER_NODE"] ?? "")
-        } catch {
-            throw CommandFailure(.badConfiguration, "SLURM_JOB_NODELIST: \(error)")
-        }
+        return try BatchJob.slurmHosts()
     }
 
     /// Looks up the hosts regularly on a thread of its own, and posts the results.

@@ -1,3 +1,4 @@
+package import DMDCoordination
 package import DMDFiles
 import Foundation
 
@@ -16,6 +17,18 @@ package struct BatchJob {
             (name, mayBeRepeated) = ("Slurm \(number)", environment["SLURM_RESTART_COUNT", default: "0"] != "0")
         } else {
             return nil
+        }
+    }
+
+    /// The nodes of the Slurm job, with a slot for each task. Empty outside of one.
+    package static func slurmHosts() throws -> [HostSlots] {
+        let environment = ProcessInfo.processInfo.environment
+        do {
+            return try HostListParser.slurmHosts(
+                nodeList: environment["SLURM_JOB_NODELIST"] ?? "",
+                tasksPerNode: environment["SLURM_TASKS_PER_NODE"] ?? "")
+        } catch {
+            throw CommandFailure(.badConfiguration, "SLURM_JOB_NODELIST: \(error)")
         }
     }
 

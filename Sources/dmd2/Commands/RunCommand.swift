@@ -46,6 +46,18 @@ struct RunCommand: AsyncParsableCommand {
         throw ExitCode(try await Launcher.inFirstTask(run(with:)))
     }
 
+    /// A run that has all tasks of its job chooses its ranks as it does for a host file, so that a lost node costs only its share.
+    static func settings(forSlurmJob nodes: [HostSlots], after given: [String]) -> [String] {
+        let tasks = nodes.reduce(0) { $0 + $1.slots }
+        guard nodes.count > 1, given.last(where: { $0.hasPrefix("launch.ranks=") }) == "launch.ranks=\(tasks)",
+            !given.contains(where: {
+                $0.hasPrefix("launch.grows=") || $0.hasPrefix("launch.hostFile=")
+                    || $0.hasPrefix("launch.discoveryScript=")
+            })
+        else { return [] }
+        return ["launch.ranks=\(LaunchSize.ranks(toChooseFor: nodes))", "launch.grows=true"]
+    }
+
     private func run(with settings: [String]) async throws -> Int32 {
         var options = options
         options.overrides.assignments += settings
@@ -58,6 +70,10 @@ struct RunCommand: AsyncParsableCommand {
                 contentsOf: [
                     "launch.hostFile=\(hosts.yaml)", "launch.ranks=\(max(1, ranks))", "launch.grows=\(grows)",
                 ], at: 0)
+        }
+        if hosts == nil, budget.minutes != nil, Launcher()?.lendsRanks != true {
+            options.overrides.assignments += Self.settings(
+                forSlurmJob: try BatchJob.slurmHosts(), after: options.overrides.assignments)
         }
         var run = SupervisedRun(path: config, options: options, last: lastStage.until)
         guard budget.minutes != nil else { return try await run.run() }
