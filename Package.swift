@@ -104,10 +104,15 @@ let package = Package(
         module(
             "Files", ["CDMDOpenSSL", "CDMDPNG", "CDMDJPEG", "CDMDWebP", "CDMDHEIF", "CDMDTIFF", "CDMDTime"],
             plainSettings + [optimisedInDebug]),
+        module("Migrations", ["DMDFiles"], plainSettings + [optimisedForSize]),
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
         module("Datasets", ["DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB"]),
         module(
-            "Runs", ["DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser, yams],
+            "Runs",
+            [
+                "DMDMigrations", "DMDCoordination", "DMDFiles", "CDMDLinux", "CDMDSQLite", "CDMDZeroMQ", argumentParser,
+                yams,
+            ],
             plainSettings + [optimisedForSize]),
         module("Pages", ["DMDRuns", "DMDCoordination"] + nio, plainSettings + [optimisedForSize]),
         // The method and the networks
@@ -116,66 +121,105 @@ let package = Package(
         module("Evaluation", ["DMDTensors", "DMDKernels", "DMDFiles", "DMDCoordination", "CDMDXGBoost"], hotSettings),
         module("ONNX", ["DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings),
         module(
-            "Models", ["DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
+            "Models", ["DMDMigrations", "DMDDiffusion", "DMDONNX", "DMDTensors", "DMDKernels", "DMDFiles"], hotSettings,
             resources: [.copy("Weights")]),
         module("Published", ["DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion"], hotSettings),
         module(
+            "Pipelines", ["DMDDiffusion", "DMDFiles", "DMDKernels", "DMDModels", "DMDPublished", "DMDTensors"],
+            hotSettings),
+        module(
             "Transforms",
-            ["DMDONNX", "DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion", "DMDDevices"], hotSettings),
+            [
+                "DMDMigrations", "DMDONNX", "DMDTensors", "DMDModels", "DMDKernels", "DMDFiles", "DMDDiffusion",
+                "DMDDevices",
+            ], hotSettings),
         // What other packages use, and the run
         module(
             "Library",
-            ["DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDFiles"]),
+            [
+                "DMDPipelines", "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors",
+                "DMDKernels", "DMDFiles",
+            ]),
         .target(
             name: "DMDCInterface", dependencies: ["DMDLibrary", "DMDTransforms"],
             path: "Sources/CInterface",
             exclude: ["include"],
             swiftSettings: settings),
         module(
+            "Configuration",
+            [
+                "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDModels", "DMDPublished", "DMDRuns",
+                "DMDTensors", "DMDTransforms", yams,
+            ], settings + [optimisedForSize]),
+        module(
             "Training",
             [
-                "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDEvaluation", "DMDTensors",
-                "DMDKernels", "DMDDevices", "DMDDatasets", "DMDONNX", "DMDRuns", "DMDFiles", "DMDCommunication",
-                "DMDCoordination", yams, logging,
+                "DMDConfiguration", "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDEvaluation",
+                "DMDTensors", "DMDKernels", "DMDDevices", "DMDDatasets", "DMDONNX", "DMDRuns", "DMDFiles",
+                "DMDCommunication", "DMDCoordination", logging,
             ]),
         // The applications
         module(
             "Rules",
             [
-                "DMDFiles", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels", "DMDRuns", "DMDTensors",
-                "DMDTraining", "DMDTransforms", "DMDModels",
+                "DMDConfiguration", "DMDFiles", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDKernels",
+                "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
             ], settings + [optimisedForSize]),
         module(
             "Arrays",
             [
-                "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles", "DMDLibrary", "DMDONNX",
-                "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
+                "DMDConfiguration", "DMDMigrations", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation",
+                "DMDFiles", "DMDLibrary", "DMDONNX", "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining",
+                "DMDTransforms", "DMDModels",
             ]),
         module(
             "Showers",
             [
-                "DMDArrays", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles",
-                "DMDKernels", "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDModels",
+                "DMDConfiguration", "DMDArrays", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation",
+                "DMDFiles", "DMDKernels", "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms",
+                "DMDModels",
             ], hotSettings),
         module(
-            "Applications",
+            "Pictures",
             [
-                "DMDONNX", "DMDPublished", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms", "DMDArrays",
-                "DMDRules", "DMDShowers", "DMDModels", "DMDLibrary", "DMDKernels", "DMDFiles", "DMDEvaluation",
-                "DMDDiffusion", "DMDDatasets", "DMDCoordination", "DMDCommunication", logging,
+                "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles",
+                "DMDMigrations", "DMDModels", "DMDPipelines", "DMDPublished", "DMDRules", "DMDRuns", "DMDTensors",
+                "DMDTraining",
+            ]),
+        module(
+            "TextToImage",
+            [
+                "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDEvaluation", "DMDFiles",
+                "DMDKernels", "DMDModels", "DMDPictures", "DMDPipelines", "DMDPublished", "DMDRules", "DMDRuns",
+                "DMDTensors", "DMDTraining",
+            ]),
+        module(
+            "Jobs",
+            [
+                "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion",
+                "DMDFiles", "DMDKernels", "DMDMigrations", "DMDModels", "DMDONNX", "DMDPictures", "DMDPipelines",
+                "DMDPublished", "DMDRuns", "DMDShowers", "DMDTensors", "DMDTextToImage", "DMDTraining", "DMDTransforms",
+            ], settings + [optimisedForSize]),
+        module(
+            "Export",
+            [
+                "DMDArrays", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDFiles",
+                "DMDJobs", "DMDLibrary", "DMDModels", "DMDONNX", "DMDPictures", "DMDPipelines", "DMDPublished",
+                "DMDRuns", "DMDTensors", "DMDTextToImage", "DMDTraining", "DMDTransforms",
             ]),
         module(
             "Forecasts",
             [
-                "DMDFiles", "DMDRuns", "DMDTensors", "DMDTraining", "DMDApplications", "DMDModels", "DMDKernels",
-                "DMDEvaluation", "DMDDiffusion", "DMDDevices", "DMDDatasets", "DMDCoordination", "DMDCommunication",
+                "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDevices", "DMDDiffusion",
+                "DMDEvaluation", "DMDFiles", "DMDJobs", "DMDKernels", "DMDModels", "DMDRuns", "DMDTensors",
+                "DMDTraining",
             ], settings + [optimisedForSize]),
         module(
             "Recipe",
             [
-                "DMDForecasts", "DMDTraining", "DMDTransforms", "DMDApplications", "DMDPublished", "DMDArrays",
-                "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns",
-                "DMDFiles", "DMDCoordination",
+                "DMDArrays", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDFiles",
+                "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDPictures", "DMDPipelines", "DMDPublished",
+                "DMDRules", "DMDRuns", "DMDTensors", "DMDTraining", "DMDTransforms",
             ], settings + [optimisedForSize]),
         // The programs
         program("dmd2", ["DMDRuns", "DMDFiles", "DMDCoordination", argumentParser, subprocess, systemPackage]),
@@ -185,10 +229,11 @@ let package = Package(
         program(
             "dmd2-worker",
             [
-                "DMDPages", "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms",
-                "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers", "DMDModels", "DMDDiffusion", "DMDTensors",
-                "DMDKernels", "DMDDevices", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination",
-                argumentParser, logging, subprocess, systemPackage,
+                "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDevices",
+                "DMDDiffusion", "DMDExport", "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDLibrary",
+                "DMDMigrations", "DMDModels", "DMDPages", "DMDPictures", "DMDPipelines", "DMDPublished", "DMDRecipe",
+                "DMDRules", "DMDRuns", "DMDShowers", "DMDTensors", "DMDTraining", "DMDTransforms", argumentParser,
+                logging, subprocess, systemPackage,
             ], settings),
         // Tests, in the order of the modules, and what several of them need
         .target(
@@ -198,8 +243,8 @@ let package = Package(
         .target(
             name: "DMDTrainingTestSupport",
             dependencies: [
-                "DMDTraining", "DMDLibrary", "DMDApplications", "DMDModels", "DMDDiffusion", "DMDEvaluation",
-                "DMDKernels", "DMDRuns", "DMDTensors", "DMDFiles", "DMDCoordination", "DMDCommunication", logging,
+                "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDiffusion", "DMDEvaluation", "DMDFiles",
+                "DMDJobs", "DMDKernels", "DMDLibrary", "DMDModels", "DMDRuns", "DMDTensors", "DMDTraining", logging,
             ], path: "Tests/TrainingTestSupport", swiftSettings: settings),
         tests("Kernels", ["DMDKernels", "DMDDevices"]),
         tests("Devices", ["DMDDevices", "DMDTestSupport"]),
@@ -221,8 +266,8 @@ let package = Package(
         tests(
             "Models",
             [
-                "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices",
-                "DMDDatasets", "DMDFiles", "DMDEvaluation", "DMDONNX", "DMDTestSupport",
+                "DMDPipelines", "DMDPublished", "DMDTransforms", "DMDModels", "DMDDiffusion", "DMDTensors",
+                "DMDKernels", "DMDDevices", "DMDDatasets", "DMDFiles", "DMDEvaluation", "DMDONNX", "DMDTestSupport",
             ],
             resources: [.copy("Fixtures")]),
         tests(
@@ -234,35 +279,35 @@ let package = Package(
         tests(
             "Training",
             [
-                "DMDTraining", "DMDLibrary", "DMDPublished", "DMDTransforms", "DMDApplications", "DMDArrays",
-                "DMDShowers", "DMDModels", "DMDONNX", "DMDDiffusion", "DMDEvaluation", "DMDTensors", "DMDKernels",
-                "DMDDatasets",
-                "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTestSupport",
-                "DMDTrainingTestSupport", logging,
+                "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion",
+                "DMDEvaluation", "DMDExport", "DMDFiles", "DMDJobs", "DMDKernels", "DMDLibrary", "DMDMigrations",
+                "DMDModels", "DMDONNX", "DMDPictures", "DMDPipelines", "DMDPublished", "DMDRuns", "DMDShowers",
+                "DMDTensors", "DMDTestSupport", "DMDTextToImage", "DMDTraining", "DMDTrainingTestSupport",
+                "DMDTransforms", logging,
             ]),
         tests("Showers", ["DMDEvaluation", "DMDTensors", "DMDShowers", "DMDDatasets"]),
         tests(
             "Recipe",
             [
-                "DMDRecipe", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDRules", "DMDShowers",
-                "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDevices", "DMDRuns", "DMDFiles",
-                "DMDTransforms", "DMDCommunication", "DMDCoordination", "DMDTestSupport", "DMDTrainingTestSupport",
+                "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDevices", "DMDDiffusion",
+                "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDRecipe", "DMDRules", "DMDRuns",
+                "DMDShowers", "DMDTensors", "DMDTestSupport", "DMDTraining", "DMDTrainingTestSupport", "DMDTransforms",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
         tests(
             "dmd2-worker",
             [
-                "DMDPages", "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDApplications", "DMDArrays", "DMDModels",
-                "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets", "DMDRuns", "DMDFiles", "DMDCommunication",
-                "DMDCoordination", "DMDTrainingTestSupport", logging,
+                "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion",
+                "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDPages", "DMDRuns", "DMDTensors",
+                "DMDTraining", "DMDTrainingTestSupport", "dmd2-worker", logging,
             ]),
         tests(
             "Extension",
             [
-                "dmd2-worker", "DMDForecasts", "DMDTraining", "DMDLibrary", "DMDPublished", "DMDApplications",
-                "DMDRecipe", "DMDRules", "DMDModels", "DMDDiffusion", "DMDTensors", "DMDKernels", "DMDDatasets",
-                "DMDEvaluation", "DMDRuns", "DMDFiles", "DMDCommunication", "DMDCoordination", "DMDTrainingTestSupport",
-                logging,
+                "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion",
+                "DMDEvaluation", "DMDExport", "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDLibrary",
+                "DMDModels", "DMDPipelines", "DMDPublished", "DMDRecipe", "DMDRules", "DMDRuns", "DMDTensors",
+                "DMDTraining", "DMDTrainingTestSupport", "dmd2-worker", logging,
             ]),
         tests(
             "Integration",

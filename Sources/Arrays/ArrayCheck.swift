@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDCoordination
 package import DMDDatasets
 import DMDFiles

@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDDiffusion
 import DMDFiles
 import DMDLibrary

@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDFiles
@@ -120,7 +121,7 @@ extension ArrayKind {
     ///
     /// Throws: if no single class has that value.
     private func numberedClass(_ text: String, of field: Field) throws(DatasetError) -> Int? {
-        guard configuration.run.defaults > 5, let words = field.words, !words.contains(text),
+        guard let words = field.words, !words.contains(text),
             let number = Double(text.trimmingPrefix(while: \.isWhitespace)),
             words.contains(where: { Double($0)?.isFinite == true })
         else { return nil }

@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDDatasets
 import DMDFiles
 import DMDRuns
@@ -23,7 +24,7 @@ extension ArrayKind {
         let named = Set(names + names.map { String($0.split(separator: "/").last ?? "") })
         func isNamed(_ place: Int) -> Bool { place >= arrays.values.count || named.contains(fields[place].name) }
         var (reasons, people): ([Int: String], Int?) = ([:], nil)
-        if configuration.run.defaults > 6, arrays.form != nil, !arrays.values.indices.allSatisfy(isNamed) {
+        if arrays.form != nil, !arrays.values.indices.allSatisfy(isNamed) {
             let identities = try Identities(arrays)
             people = identities.people.flatMap { isNamed($0) ? nil : $0 }
             reasons = identities.found.filter { !isNamed($0.key) }.mapValues {

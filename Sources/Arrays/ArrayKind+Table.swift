@@ -1,8 +1,9 @@
+import DMDConfiguration
 import DMDDatasets
 import DMDFiles
 import DMDModels
 import DMDRuns
-package import DMDTraining
+import DMDTraining
 import DMDTransforms
 import Synchronization
 
@@ -42,25 +43,12 @@ extension ArrayKind {
     /// Throws: if the conditions have more classes than a network can read with a number for each.
     func checkClasses(ofConditions fields: [Field]) throws(DatasetError) {
         let (count, most) = (fields.reduce(0) { $0 + ($1.words?.count ?? 0) }, 1000)
-        guard count > most, configuration.run.defaults > 6,
-            ![.table, .unchanged].contains(configuration.data.transform)
+        guard count > most, ![.table, .unchanged].contains(configuration.data.transform)
         else { return }
         throw .unusable(
             source: "data.conditions",
             problem:
                 "they have \(NumberText.count(count)) classes, but only a table with data.transform table can have more than "
                 + "\(NumberText.count(most)); join some, or give numbers that describe them")
-    }
-}
-
-extension RunConfiguration {
-    /// Gives the network the rows that the run has begun to learn. Another version may find another layout in the same table.
-    package mutating func keepLearntTableLayout() {
-        let kind = PlainArrayKind(self)
-        guard network.classShares != nil, kind.hasLearnt, let transform = try? kind.savedTransform(),
-            let layout = transform.table?.layout
-        else { return }
-        (network.classShares, network.imageChannels) = (layout.classShares, layout.width)
-        network.numberCount = transform.numberCount
     }
 }

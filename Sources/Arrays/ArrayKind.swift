@@ -1,3 +1,4 @@
+package import DMDConfiguration
 package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
@@ -7,7 +8,7 @@ import DMDONNX
 package import DMDRules
 package import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 package import DMDTransforms
 import Foundation
 
@@ -80,7 +81,7 @@ package struct PlainArrayKind: ArrayKind {
                 : "is none for an ONNX teacher, which needs the numbers of its training, and only then; leave it out"
         },
         ConfigurationRelation("data.whitening", ["data.transform"]) {
-            $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || $0.teacher.isONNX || Self($0).keepsEarlierWays)
+            $0.data.whitening > 0 && ($0.data.transform.dividesEnergy || $0.teacher.isONNX)
                 ? "does not go with data.transform \($0.data.transform.rawValue) here; use auto, or leave it out" : nil
         },
         ConfigurationRelation("data.transform", ["network.type", "network.prediction", "data.mask", "distil.features"])
@@ -96,8 +97,8 @@ package struct PlainArrayKind: ArrayKind {
         },
         ConfigurationRelation("data.mask", ["data.transform", "data.whitening", "data.calorimeter"]) {
             !$0.data.mask.isEmpty
-                && ($0.data.whitening > 0 || !$0.data.calorimeter.isEmpty || Self($0).keepsEarlierWays)
-                ? "does not go with data.whitening, data.calorimeter or an old run.defaults; leave these out" : nil
+                && ($0.data.whitening > 0 || !$0.data.calorimeter.isEmpty)
+                ? "does not go with data.whitening or data.calorimeter; leave these out" : nil
         },
         ConfigurationRelation("teacher.samples", ["teacher.weights", "data.source"]) {
             $0.teacher.samples.isEmpty || $0.teacher.isONNX && matches($0)
@@ -164,9 +165,13 @@ extension ArrayKind {
     func openOriginals() throws -> any OriginalArrays {
         let arrays: any OriginalArrays
         do throws(DatasetError) {
-            arrays = ArrayExamples(arrays: try openArrays())
+            let found = try openArrays()
+            if configuration.data.isLearnt { try checkGivesPreparedExamples(found) }
+            arrays = ArrayExamples(arrays: found)
         } catch {
-            guard error.exitStatus == .inputMissing, let kept = keptExamples() else { throw error }
+            guard error.exitStatus == .inputMissing || configuration.data.isLearnt, let kept = keptExamples() else {
+                throw error
+            }
             arrays = KeptArrays(prepared: kept, absence: error)
         }
         guard arrays.count > 1 else {
@@ -180,23 +185,9 @@ extension ArrayKind {
         let data = configuration.data
         guard case .file(let path) = data.source else { preconditionFailure("ArrayKind: \(data.source) is no file") }
         try data.table.checkApply(to: path)
-        let found = Result { () throws(DatasetError) in
-            var arrays = try openArrays(at: path)
-            try protect(&arrays)
-            return arrays
-        }
-        // Up to f0eca60, dates could be classes, or left out. Such a run goes on with the rows that it has prepared.
-        guard configuration.run.defaults <= 6, hasLearnt, let source = savedSource, source.form != nil,
-            let fields = try? savedTransform().fields
-        else { return try found.get() }
-        if case .success(let arrays) = found,
-            arrays.count != source.count
-                || [arrays.valueFields, arrays.conditionFields] == [fields.values, fields.conditions]
-        {
-            return arrays
-        }
-        throw .unreadable(
-            path: path, reason: "it is gone, or this version reads its columns otherwise than the run did")
+        var arrays = try openArrays(at: path)
+        try protect(&arrays)
+        return arrays
     }
 
     /// Reads files as it reads the data's.
@@ -209,10 +200,6 @@ extension ArrayKind {
         if !data.mask.isEmpty { try arrays.useMask(data.mask, known: data.known) }
         return arrays
     }
-
-    /// True for a run that a version up to 4662535 began. It keeps that version's order of files and its transform, also if it has
-    /// to prepare its data again.
-    var keepsEarlierWays: Bool { configuration.run.defaults <= 4 && configuration.data.transform != .auto }
 
     package var isPrepared: Bool { true }
     package func detector(of arrays: ArrayData) -> ArrayTransform.Detector? { nil }
@@ -269,7 +256,7 @@ extension RunConfiguration {
         let (names, width) = (data.maskNames.map(ArrayFile.fieldName), graph.conditions.reduce(0) { $0 + $1.width })
         let unread = zip(fields, fields.ranges).filter { $1.lowerBound >= width && names.contains($0.name) }.map(\.0)
         let read = fields.filter { !unread.contains($0) }
-        if run.defaults > 5 { try graph.checkOrder(of: read) }
+        try graph.checkOrder(of: read)
         try graph.checkReads(conditions: read)
         network.maskFields = unread.isEmpty ? nil : unread
         network.mask =

@@ -1,6 +1,8 @@
+import DMDConfiguration
 import DMDCoordination
 package import DMDDatasets
 package import DMDFiles
+import DMDMigrations
 import DMDModels
 import DMDRuns
 import DMDTensors
@@ -12,7 +14,7 @@ import Foundation
 // training reads these files. The reason is speed: HDF5 files are often compressed in pieces of thousands of examples,
 // and the run's own files give access to each example.
 
-/// What a run knows about its data beside the transform. Versions up to 4662535 did not write it.
+/// What a run knows about its data beside the transform.
 package struct PreparedSource: Codable {
     let count: Int
     package let form: TableForm?
@@ -49,6 +51,18 @@ extension ArrayKind {
             return preparation(of: arrays, by: kept, notes: []) { try saveSource(arrays) }
         }
         let (transform, notes) = try newTransform(for: arrays)
+        let network = configuration.network
+        // The networks have learnt the numbers of the lost transform.
+        guard
+            !hasLearnt
+                || configuration.run.defaults.canMakeAgain("latents/transform.json")
+                    && transform.fits(width: network.imageChannels, numberCount: network.numberCount)
+        else {
+            throw CommandFailure(
+                .badData,
+                "\(transformFile) is missing or damaged, and the data no longer give the same; restore it from a copy of the run, or begin again with --fresh"
+            )
+        }
         return preparation(of: arrays, byNew: transform, notes: notes)
     }
 
@@ -113,7 +127,7 @@ extension ArrayKind {
         }
         // The sample is in float64, and once more in float32.
         let learning =
-            2 * transform + 12 * (values + conditions) * sampleIndices(of: arrays, isEarlier: keepsEarlierWays).count
+            2 * transform + 12 * (values + conditions) * sampleIndices(of: arrays).count
         let rowWidth = values + 3 * conditions
         let writing =
             3 * transform + 8 * rowWidth * min(arrays.count, examplesPerFile(count: arrays.count, rowWidth: rowWidth))
@@ -133,6 +147,18 @@ extension ArrayKind {
     }
 
     // MARK: - Choosing the transform
+
+    /// Throws if the run has prepared other examples. Readers change, so the same files can give other rows or columns.
+    func checkGivesPreparedExamples(_ arrays: ArrayData) throws(DatasetError) {
+        guard let kept = keptExamples() else { return }
+        guard kept.count == arrays.count, (try? holds(kept.files, arrays, kept.transform)) == true else {
+            throw .unusable(
+                source: "data.source",
+                problem:
+                    "it is now read otherwise than when the run began; restore the run's latents, or begin again with --fresh"
+            )
+        }
+    }
 
     /// The transform with which the run has prepared these data; nil if it must learn one.
     ///
@@ -180,10 +206,7 @@ extension ArrayKind {
         let (kind, detector) = (configuration.data.transform, try detector(of: arrays))
         let fields = ArrayTransform.Fields(values: arrays.valueFields, conditions: arrays.conditionFields)
         try checkClasses(ofConditions: fields.conditions)
-        let isEarlier =
-            keepsEarlierWays && arrays.form == nil && !arrays.hasReversedAxes
-            && (fields.values + fields.conditions).allSatisfy { $0.words == nil }
-        let indices = sampleIndices(of: arrays, isEarlier: isEarlier)
+        let indices = sampleIndices(of: arrays)
         let sample = try imputed(arrays.rows(indices), arrays.entryMask)
         let (transform, notes): (ArrayTransform, [String]) = try {
             if kind == .unchanged {
@@ -193,14 +216,13 @@ extension ArrayKind {
                         unchanged: sample, sizes: arrays.sizes, fields: fields, ranges: ranges, arrays: read), []
                 )
             }
-            if !isEarlier, let given = try teachersTransform(for: arrays, fields) {
+            if let given = try teachersTransform(for: arrays, fields) {
                 return (given, noteOnTeacher(given, sample, indices, arrays))
             }
             do {
                 let learnt = try ArrayTransform(
                     kind, sizes: arrays.sizes, fields: fields, detector: detector, sample: sample, count: arrays.count,
-                    whitening: configuration.data.whitening, layout: kind == .table ? try newLayout(for: arrays) : nil,
-                    isEarlier: isEarlier
+                    whitening: configuration.data.whitening, layout: kind == .table ? try newLayout(for: arrays) : nil
                 ) { needsValues, visit in
                     try arrays.forEachRow(0..<arrays.count, readsValues: needsValues) { _, row in
                         guard let mask = arrays.entryMask else { return visit(row) }
@@ -212,7 +234,7 @@ extension ArrayKind {
                             ))
                     }
                 }
-                return (learnt, isEarlier ? [noteOnEarlierWays] : [])
+                return (learnt, [])
             } catch let fault as ArrayFault {
                 throw arrays.error(about: fault, example: fault.example.map { indices[$0] })
             }
@@ -263,15 +285,10 @@ extension ArrayKind {
         return zip(imputed, rows).map { ($0, $1.conditions) }
     }
 
-    private var noteOnEarlierWays: String {
-        "run.defaults \(configuration.run.defaults) keeps that version's transform, which knows neither the type of each column nor "
-            + "the order of a detector's axes; for a new run, leave the key out"
-    }
-
     /// The examples that a transform is learnt from.
-    package func sampleIndices(of arrays: ArrayData, isEarlier: Bool) -> [Int] {
+    package func sampleIndices(of arrays: ArrayData) -> [Int] {
         let kind = configuration.data.transform
-        if kind != .quantiles, isEarlier || kind.dividesEnergy { return slices(of: arrays, mostNumbers: 1 << 23) }
+        if kind != .quantiles, kind.dividesEnergy { return slices(of: arrays, mostNumbers: 1 << 23) }
         // Ranks would give away the examples that the evaluation compares with.
         let split = split(count: arrays.count)
         if kind == .quantiles {
@@ -351,12 +368,12 @@ extension ArrayKind {
         BatchFiles(
             folder: layout.latents, origin: ["transform.sha256": hashed.sha256],
             batch: examplesPerFile(count: count, rowWidth: PreparedArrays.rowWidth(for: hashed.transform)), count: count
-        )
+        ).keepingBatch
     }
 
     /// A file is made in memory, so it has at most 128 MiB.
     private func examplesPerFile(count: Int, rowWidth: Int) -> Int {
-        min(max(1000, count / 100), configuration.boundsDataInMemory ? max(1, (1 << 25) / rowWidth) : .max)
+        min(max(1000, count / 100), max(1, (1 << 25) / rowWidth))
     }
 
     /// Writes what the tools that use the run later must know about its data.
@@ -401,7 +418,7 @@ extension ArrayKind {
         return HashedTransform(transform, json: json)
     }
 
-    /// The saved transform. That of an earlier version gets its names from the configuration, and the ranges of its conditions
+    /// The saved transform. If it lacks them, it gets its names from the configuration, and the ranges of its conditions
     /// from the prepared examples, if these are still there.
     package func transform() throws(CheckpointError) -> ArrayTransform? {
         let transform = try savedTransform()
@@ -412,7 +429,7 @@ extension ArrayKind {
         return transform.completed(fields: fields(of: transform), conditionRanges: ranges.all)
     }
 
-    /// The fields of a transform. Earlier versions had one array of float32 as the values.
+    /// The fields of a transform. One without names has one array of float32 as its values.
     package func fields(of transform: ArrayTransform) -> ArrayTransform.Fields {
         let data = configuration.data
         let names = data.source.simulatesArrays ? ["incident_energies"] : data.conditions.map(ArrayFile.fieldName)

@@ -34,7 +34,7 @@ package struct PreparedArrays: ExampleSource {
     func only(_ members: Subset) -> Self { Self(files, transform, sigmaData: sigmaData, members: members) }
 
     /// The floats for one condition. The files hold only float32, so a float64 is cut into three whole numbers of 22 bits.
-    /// Versions without ``ArrayTransform/conditionColumns`` have rounded it to one.
+    /// Under a transform without ``ArrayTransform/conditionColumns``, it is rounded to one.
     private static func pieceCount(for transform: ArrayTransform) -> Int { transform.conditionColumns == nil ? 1 : 3 }
     private var pieceCount: Int { Self.pieceCount(for: transform) }
 

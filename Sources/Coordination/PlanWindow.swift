@@ -33,7 +33,6 @@ package struct StageDeclaration: Codable, Equatable, Sendable {
     /// each image once in every epoch. 0: the stage uses no images.
     package var batch: Int
     package var epochSamples: Int
-    /// Nil from workers of versions up to 0e29875.
     package var noun: ExampleNoun?
 
     package init(

@@ -1,6 +1,7 @@
+package import DMDConfiguration
 import DMDDiffusion
 import DMDRuns
-package import DMDTraining
+import DMDTraining
 
 /// The room that the checkpoints of a run will take, counted from what its stages keep.
 package struct CheckpointForecast: Sendable, Equatable {

@@ -1,9 +1,10 @@
-import DMDApplications
 package import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
+import DMDJobs
 package import DMDKernels
 import DMDModels
 import DMDRuns

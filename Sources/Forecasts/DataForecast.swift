@@ -1,6 +1,7 @@
-import DMDApplications
+package import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTensors

@@ -1,8 +1,9 @@
-import DMDApplications
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDevices
 import DMDDiffusion
+import DMDJobs
 import DMDRuns
 import DMDTensors
 package import DMDTraining

@@ -1,9 +1,10 @@
+package import DMDConfiguration
 import DMDDiffusion
 import DMDKernels
 import DMDModels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// Times each kernel at the shapes of a configuration's network, against the machine's peaks.
 package struct KernelBenchmark {

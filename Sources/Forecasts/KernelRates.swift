@@ -17,7 +17,7 @@ struct KernelRates {
         rows = measured.kernels.filter { $0.rate > 0 }
         memoryBytesPerSecond = (measured.peak.memory_gigabytes_per_second ?? 0) * 1e9
         let calls = work.passes.values.flatMap(\.keys)
-        let known = Set(rows.map(\.name))
+        let known = Set(rows.map(\.kernel))
         let missing = Set(calls.map(\.kernelName) + [Self.optimizer]).subtracting(known)
         guard missing.isEmpty, memoryBytesPerSecond > 0 else {
             let names = missing.isEmpty ? "the memory's peak" : missing.sorted().joined(separator: ", ")
@@ -42,7 +42,7 @@ struct KernelRates {
     /// The operations or bytes per second of the measured kernel with the nearest shape. It has the same type if
     /// possible.
     private func rate(_ kernel: String, _ type: ElementType, _ place: KernelPlace = KernelPlace()) -> Double {
-        let named = rows.filter { $0.name == kernel }
+        let named = rows.filter { $0.kernel == kernel }
         let typed = named.filter { $0.precision == type.rawValue }
         let nearest = (typed.isEmpty ? named : typed).min { place.distance(to: $0) < place.distance(to: $1) }
         guard let nearest else { preconditionFailure("KernelRates: no \(kernel)") }
@@ -75,11 +75,6 @@ struct KernelPlace {
         guard let a, let b, a > 0, b > 0 else { return 0 }
         return abs(log2(Double(a) / Double(b)))
     }
-}
-
-extension KernelBenchmark.Row {
-    /// Today's name of the kernel. Earlier versions measured attention as `self-attention`.
-    fileprivate var name: String { kernel.hasPrefix("self-") ? String(kernel.dropFirst("self-".count)) : kernel }
 }
 
 extension KernelCall {

@@ -1,9 +1,10 @@
-import DMDApplications
 package import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDJobs
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 
 /// The memory and the speed of a configuration's launches, for several numbers of ranks.
 package struct LaunchForecast: Encodable, Sendable {

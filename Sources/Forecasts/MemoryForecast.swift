@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 package import DMDCoordination
 import DMDDiffusion
 import DMDModels

@@ -1,10 +1,11 @@
-import DMDApplications
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
+import DMDJobs
 import DMDKernels
 import DMDModels
 import DMDRuns

@@ -1,6 +1,7 @@
+package import DMDConfiguration
 import DMDDiffusion
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 
 /// The model of a run's time: the seconds of single steps and network calls on all its ranks together, and the stages that they add up to.
 ///

@@ -1,7 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDEvaluation
+import DMDJobs
 import DMDKernels
 import DMDModels
 import DMDRuns

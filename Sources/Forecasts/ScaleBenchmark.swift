@@ -1,11 +1,12 @@
-import DMDApplications
 package import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDJobs
 import DMDKernels
 package import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// Takes the real steps of a rank in a launch on many machines, with a ``SimulatedLink`` in place of the other ranks.
 ///

@@ -1,10 +1,11 @@
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 package import DMDKernels
 import DMDModels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// The work of a run's passes. A ``DryRun`` of the real stages counts it, so it is right for any network, loss and option.
 package struct StepWork: Sendable {

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDFiles
 import DMDModels
+import DMDPipelines
 import DMDPublished
 import DMDTensors
 import DMDTransforms

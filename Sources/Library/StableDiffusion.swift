@@ -1,7 +1,8 @@
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
-package import DMDPublished
+package import DMDPipelines
+import DMDPublished
 import DMDTensors
 
 /// A published model that draws pictures of texts, such as Stable Diffusion v1.5, SDXL, SD 3 or PixArt-Σ. For DiT, a prompt

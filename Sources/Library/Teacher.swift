@@ -1,5 +1,6 @@
 import DMDDiffusion
 import DMDModels
+import DMDPipelines
 import DMDPublished
 package import DMDTensors
 package import DMDTransforms

@@ -13,11 +13,7 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     package var resolution: Int
 
     /// The width of pictures that are not square, whose height is ``resolution``; otherwise 0. File key: `data.width`.
-    package var width: Int {
-        get { chosenWidth ?? 0 }
-        set { chosenWidth = newValue == 0 ? nil : newValue }
-    }
-    private var chosenWidth: Int?
+    @LeftOutIfEmpty package var width = 0
 
     /// 1 for greyscale, 3 for RGB. File key: `data.imageChannels`.
     package var imageChannels: Int
@@ -40,25 +36,13 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     package var conditional: Bool
 
     /// The number of ``ExampleClusters``, which the network reads as its labels; 0: none.
-    package var clusters: Int {
-        get { clusterCount ?? 0 }
-        set { clusterCount = newValue == 0 ? nil : newValue }
-    }
-    private var clusterCount: Int?
+    @LeftOutIfEmpty package var clusters = 0
 
     /// The gains of ``SpectralPreconditioning``: a row for each wave along the channels, from coarse to fine; empty: all are 1.
-    package var spectrum: [[Double]] {
-        get { waveGains ?? [] }
-        set { waveGains = newValue.isEmpty ? nil : newValue }
-    }
-    private var waveGains: [[Double]]?
+    @LeftOutIfEmpty package var spectrum: [[Double]] = []
 
     /// The ranges `[least, most]` of the ``Shades`` that its pictures have, from -1 to 1; empty: all.
-    package var shades: [[Double]] {
-        get { shadeRanges ?? [] }
-        set { shadeRanges = newValue.isEmpty ? nil : newValue }
-    }
-    private var shadeRanges: [[Double]]?
+    @LeftOutIfEmpty package var shades: [[Double]] = []
 
     /// Numbers that enter the network with each image, such as an energy and an angle; 0: none.
     package var numberCount: Int
@@ -67,30 +51,14 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     package var conditionArrays: [ConditionArray]?
 
     /// True if a `grid` reads conditions that have the axes of an example place by place.
-    package var readsMaps: Bool {
-        get { hasMapInputs ?? false }
-        set { hasMapInputs = newValue ? true : nil }
-    }
-    private var hasMapInputs: Bool?
+    @LeftOutIfEmpty package var readsMaps = false
 
     /// The parameters and modules of an ONNX file that are not trained.
-    package var frozen: [String] {
-        get { frozenNames ?? [] }
-        set { frozenNames = newValue.isEmpty ? nil : newValue }
-    }
-    private var frozenNames: [String]?
+    @LeftOutIfEmpty package var frozen: [String] = []
     /// For each condition of an ONNX file, what stands for none: a number, `same` or `stored`.
-    package var unconditional: [String] {
-        get { unconditionalValues ?? [] }
-        set { unconditionalValues = newValue.isEmpty ? nil : newValue }
-    }
-    private var unconditionalValues: [String]?
+    @LeftOutIfEmpty package var unconditional: [String] = []
     /// The first and the last time at which guidance holds; empty: all.
-    package var guidedTimes: [Double] {
-        get { chosenGuidedTimes ?? [] }
-        set { chosenGuidedTimes = newValue.isEmpty ? nil : newValue }
-    }
-    private var chosenGuidedTimes: [Double]?
+    @LeftOutIfEmpty package var guidedTimes: [Double] = []
     /// That of `data.mask`, in the networks' numbers.
     package var mask: EntryMask?
     /// The conditions after those of an ONNX file, which only the mask reads.
@@ -119,19 +87,10 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
 
     /// The size of a transformer's patch along each axis: height and width of pictures, all axes of arrays. Empty: the
     /// network chooses.
-    package var patch: [Int] {
-        get { chosenPatch ?? [] }
-        set { chosenPatch = newValue.isEmpty ? nil : newValue }
-    }
-    /// Nil is left out of the JSON, so other networks keep their descriptions.
-    private var chosenPatch: [Int]?
+    @LeftOutIfEmpty package var patch: [Int] = []
 
     /// True if a network of type `rings` has weights for each angle, for examples that are not the same when turned.
-    package var knowsAngles: Bool {
-        get { hasAngleWeights ?? false }
-        set { hasAngleWeights = newValue ? true : nil }
-    }
-    private var hasAngleWeights: Bool?
+    @LeftOutIfEmpty package var knowsAngles = false
 
     /// Standard deviation of the images, in units of pixel value in -1...1 (Karras et al. 2022, table 1: 0.5).
     package var sigmaData: Double
@@ -140,32 +99,16 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     package var prediction: Prediction
 
     /// True if the student returns its sample itself, whatever the teacher predicts.
-    package var directStudent: Bool {
-        get { hasDirectStudent ?? false }
-        set { hasDirectStudent = newValue ? true : nil }
-    }
-    private var hasDirectStudent: Bool?
+    @LeftOutIfEmpty package var directStudent = false
 
     /// The least and the most that a call of the student returns; empty if it is not clipped.
-    package var studentRange: [Double] {
-        get { chosenStudentRange ?? [] }
-        set { chosenStudentRange = newValue.isEmpty ? nil : newValue }
-    }
-    private var chosenStudentRange: [Double]?
+    @LeftOutIfEmpty package var studentRange: [Double] = []
 
     /// Where samples start, and what a direct student adds its output to.
-    package var baseline: Baseline {
-        get { chosenBaseline ?? Baseline() }
-        set { chosenBaseline = newValue == Baseline() ? nil : newValue }
-    }
-    private var chosenBaseline: Baseline?
+    @LeftOutIfEmpty package var baseline = Baseline()
 
     /// The patterns of the student's first input, along the axes of ``exampleShape``; empty for white noise.
-    package var startWaves: [Wave] {
-        get { chosenStartWaves ?? [] }
-        set { chosenStartWaves = newValue.isEmpty ? nil : newValue }
-    }
-    private var chosenStartWaves: [Wave]?
+    @LeftOutIfEmpty package var startWaves: [Wave] = []
 
     /// The noise levels it knows.
     package var noiseSchedule: NoiseSchedule
@@ -194,10 +137,10 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     }
 
     /// The number of labels that the network distinguishes: its clusters, K, or 0 if it reads no labels.
-    package var labelCount: Int { clusterCount ?? (conditional ? classes : 0) }
+    package var labelCount: Int { clusters > 0 ? clusters : conditional ? classes : 0 }
 
     /// The number of labels that examples have in training, whether the network reads them or not.
-    package var trainedLabelCount: Int { clusterCount ?? classes }
+    package var trainedLabelCount: Int { clusters > 0 ? clusters : classes }
 
     /// True if the network is conditioned on anything but the noise level.
     package var isConditional: Bool { conditional || numberCount > 0 || textChannels > 0 }
@@ -222,7 +165,7 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
 }
 
 extension NetworkConfiguration {
-    package var imageWidth: Int { chosenWidth ?? resolution }
+    package var imageWidth: Int { width > 0 ? width : resolution }
 
     /// The axes of the network's input. An array is a single pixel.
     package var imageShape: ExampleShape {
@@ -236,6 +179,17 @@ extension NetworkConfiguration {
         return resolution == 1 ? ExampleShape(arraySizes: [imageChannels]) : imageShape
     }
 
+    /// Takes all that follows from a run's arrays, and that no key decides.
+    package mutating func takeShapesOfData(from other: Self) {
+        (resolution, imageChannels, arraySizes) = (other.resolution, other.imageChannels, other.arraySizes)
+        (classes, conditional, classShares) = (other.classes, other.conditional, other.classShares)
+        (numberCount, conditionArrays) = (other.numberCount, other.conditionArrays)
+        (mask, maskFields) = (other.mask, other.maskFields)
+    }
+
+    /// For errors about data that have other sizes.
+    package var foundSizes: String { "not \(resolution)x\(resolution), \(imageChannels), \(classes)" }
+
     package static let mostClusters = 64
 
     /// True for a `grid` of pictures or maps of which nothing else is known.
@@ -245,9 +199,9 @@ extension NetworkConfiguration {
     }
 
     var exampleClusters: ExampleClusters? {
-        clusterCount.map { [shape = exampleShape] in
-            ExampleClusters(
-                count: $0, rows: shape.gridSizes[0], columns: shape.gridSizes[1], channelPlaces: shape.channelPlaces)
-        }
+        guard clusters > 0 else { return nil }
+        let shape = exampleShape
+        return ExampleClusters(
+            count: clusters, rows: shape.gridSizes[0], columns: shape.gridSizes[1], channelPlaces: shape.channelPlaces)
     }
 }

@@ -21,8 +21,6 @@ struct FeatureChoice: Sendable {
         case following(Pass)
         /// For a graph with a fixed batch: no axis before it could have the batch folded in.
         case outermost
-        /// The first of that size, as in runs of versions up to 0e29875.
-        case first
 
         fileprivate func find(in sizes: [Int], of name: String, batch: Int) -> Int? {
             sizes.indices.first { axis in
@@ -33,7 +31,6 @@ struct FeatureChoice: Sendable {
                     expected[axis] = other.builder.batch
                     return other.values[name]?.sizes == expected
                 case .outermost: return batch == 1 || !sizes[..<axis].contains { $0.isMultiple(of: batch) }
-                case .first: return true
                 }
             }
         }

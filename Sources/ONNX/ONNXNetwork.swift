@@ -36,14 +36,14 @@ package final class ONNXNetwork: Sendable {
     /// The network as a single file, without the exporter's stack traces.
     package var file: [UInt8] { graph.file() }
 
-    /// `frozen` names parameters or modules that are not trained. With `isEarlier`, it has the features of versions up to 0e29875.
-    package convenience init(path: String, frozen: [String] = [], isEarlier: Bool = false) throws(ONNXError) {
-        do { try self.init(Graph(path: path), frozen: frozen, isEarlier: isEarlier) } catch {
+    /// `frozen` names parameters or modules that are not trained.
+    package convenience init(path: String, frozen: [String] = []) throws(ONNXError) {
+        do { try self.init(Graph(path: path), frozen: frozen) } catch {
             throw error as? ONNXError ?? .damaged("\(error)")
         }
     }
 
-    init(_ read: Graph, frozen: [String] = [], isEarlier: Bool = false) throws {
+    init(_ read: Graph, frozen: [String] = []) throws {
         try read.checkExport()
         try read.checkOperators()
         try read.checkInputs()
@@ -64,9 +64,9 @@ package final class ONNXNetwork: Sendable {
         }
         (self.graph, self.layout, repairs, knownBatch) = (graph, layout, pass.builder.repairs, pass.builder.batch)
         let other =
-            isEarlier || graph.fixedBatch != nil || pass.builder.batch == 2 ? nil : try? Pass(graph, layout, batch: 2)
+            graph.fixedBatch != nil || pass.builder.batch == 2 ? nil : try? Pass(graph, layout, batch: 2)
         features = FeatureChoice(
-            graph, pass, batchAxis: isEarlier ? .first : other.map { .following($0) } ?? .outermost)
+            graph, pass, batchAxis: other.map { .following($0) } ?? .outermost)
         indexCheck = try IndexCheck(graph, pass)
         featureWidth = try features.vector(pass).sizes[1]
         classCounts = graph.inputs.dropFirst().map(\.width).consecutiveRanges.dropFirst().map { places in

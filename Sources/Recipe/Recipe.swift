@@ -1,11 +1,14 @@
-import DMDApplications
 import DMDArrays
+package import DMDConfiguration
 package import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 package import DMDForecasts
+import DMDJobs
 import DMDModels
+import DMDPictures
+import DMDPipelines
 import DMDPublished
 package import DMDRules
 package import DMDRuns
@@ -56,10 +59,9 @@ package struct Recipe {
         return draft
     }
 
-    /// The keys that overrides set, by their present names.
+    /// The keys that overrides set.
     package static func keys(of overrides: [String]) -> Set<String> {
-        let typed = overrides.map { String($0.prefix { $0 != "=" }) }
-        return Set(typed.map { name in RunConfiguration.schema.first { $0.formerName == name }?.name ?? name })
+        Set(overrides.map { String($0.prefix { $0 != "=" }) })
     }
 
     /// Reads a sample of the data, and times the networks for a few seconds. It writes nothing.
@@ -247,7 +249,7 @@ package struct Recipe {
     private mutating func takeTeachersNetwork() throws -> Bool {
         guard run.teacher.isGiven else { return false }
         try draft.run.readNamedFiles(continuesRun: false)
-        if let model = run.teacher.model {
+        if let model = run.teacher.folder {
             throw CommandFailure(
                 .usage,
                 "--minutes has no rules for such a teacher; start from the configuration \(model.pipeline.configurationName ?? "that dmd2 config lists for it")"
@@ -269,7 +271,7 @@ package struct Recipe {
         -> TeacherCost?
     {
         // A device is far faster than the processor that is timed here.
-        guard run.launch.deviceChoice.isOwnKernels else { return nil }
+        guard run.launch.usesOwnKernels else { return nil }
         // The draft has the path as it was typed, which may be that of a folder.
         var opened = run
         if !run.teacher.isONNX { try opened.readNamedFiles(continuesRun: false) }

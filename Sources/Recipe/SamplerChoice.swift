@@ -1,11 +1,12 @@
-import DMDApplications
+package import DMDConfiguration
 package import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// Finds the sampler with which a given teacher comes nearest to the data, by the energy distance between their observables.
 ///

@@ -1,13 +1,14 @@
-import DMDApplications
+package import DMDConfiguration
 import DMDDiffusion
 package import DMDFiles
 package import DMDForecasts
+import DMDJobs
 import DMDKernels
 package import DMDModels
 package import DMDRules
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 import Foundation
 
 /// The sizes of a run, as pure functions of its data and its budget: network, ranks, batches and stages. How it trains is

@@ -1,10 +1,11 @@
-import DMDApplications
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDRules
 import DMDRuns
-package import DMDTraining
+import DMDTraining
 
 /// What the time of a single call says about the run of a given teacher. It is known after seconds, where the timing of a costly
 /// teacher's stages takes minutes.

@@ -1,7 +1,8 @@
+package import DMDConfiguration
 package import DMDCoordination
 package import DMDModels
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 
 /// What somebody gives a run.
 package struct Budget: Sendable, Equatable {

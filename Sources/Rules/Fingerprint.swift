@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDDatasets
 import DMDDiffusion
 import DMDFiles

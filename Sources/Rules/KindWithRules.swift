@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 package import DMDFiles

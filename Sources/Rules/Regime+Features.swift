@@ -1,6 +1,8 @@
+import DMDConfiguration
 import DMDDiffusion
 package import DMDFiles
 import DMDModels
+import DMDRuns
 import DMDTraining
 import DMDTransforms
 import Foundation
@@ -110,7 +112,7 @@ extension Draft {
             run.teacher.isGiven
                 ? count >= Self.fewestBesideGivenTeacher
                 : [nil, .grid].contains(givenType) && shape.gridSizes.reduce(1, *) <= mostPixels,
-            run.launch.deviceChoice.isOwnKernels, run.data.autoencoder.isEmpty, run.distil.features.isEmpty,
+            run.launch.usesOwnKernels, run.data.autoencoder.isEmpty, run.distil.features.isEmpty,
             network.textChannels == 0, max(network.labelCount, network.numberCount) <= FeatureMatching.mostConditions
         else { return }
         set(Regime.resNetLeads) { $0.distil.featureShare = Choices.mostFeatureShare }

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDiffusion
 package import DMDModels
 package import DMDTraining

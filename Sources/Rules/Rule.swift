@@ -1,3 +1,4 @@
+package import DMDConfiguration
 package import DMDTraining
 import Foundation
 

@@ -1,4 +1,5 @@
 import DMDArrays
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
@@ -97,7 +98,7 @@ extension ShowerKind {
     private func symmetry() throws -> ShowerSymmetry {
         let arrays = try openArrays()
         let places = try? detector(of: arrays)?.places(inExamplesOf: arrays.sizes)
-        let rows = try arrays.rows(sampleIndices(of: arrays, isEarlier: false))
+        let rows = try arrays.rows(sampleIndices(of: arrays))
         return ShowerSymmetry(
             of: rows.map { row in places?.map { row.values[$0] } ?? row.values }, grid: configuration.network.arraySizes
         )

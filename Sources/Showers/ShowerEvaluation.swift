@@ -1,4 +1,5 @@
 package import DMDArrays
+import DMDConfiguration
 package import DMDDatasets
 import DMDEvaluation
 package import DMDFiles

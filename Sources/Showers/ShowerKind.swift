@@ -1,11 +1,12 @@
 import DMDArrays
+package import DMDConfiguration
 package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 import DMDFiles
 import DMDModels
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 package import DMDTransforms
 
 /// The energies that particles leave in the cells of a calorimeter. The first condition is the energy of the particle.

@@ -1,15 +1,17 @@
+package import DMDConfiguration
 package import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 package import DMDFiles
 package import DMDModels
+package import DMDPublished
 package import DMDRuns
 package import DMDTensors
 package import DMDTransforms
 
 /// A kind of data, such as class images, captions or arrays: all that a run does differently for it.
 ///
-/// Each kind has a folder in `Applications`, or a module. A new one conforms to this protocol and takes its place in `DataKinds`. The worker
+/// Each kind has a module, or a folder in one. A new one conforms to this protocol and takes its place in `DataKinds`. The worker
 /// and the stages then need no change.
 package protocol DataKind: Sendable {
     /// True if a run with this configuration learns data of this kind.
@@ -79,6 +81,9 @@ package protocol DataKind: Sendable {
     /// The samples that show a run's progress; nil if people could not read them.
     func sampleSheet(of examples: any ExampleSource) throws -> SampleSheet?
 
+    /// What turns the networks' examples into pictures; nil if they need nothing.
+    func autoencoder() throws -> (any Autoencoder)?
+
     /// Turns images of the networks into pictures: an autoencoder decodes latents.
     func pictures(of images: Tensor) throws -> Tensor
 
@@ -142,7 +147,8 @@ extension DataKind {
     package func verdictCost(of examples: any ExampleSource) throws -> VerdictCost? { nil }
     package func comparisonSeconds(count: Int) throws -> Double { 0 }
     package var fewestCompared: Int { 0 }
-    package func pictures(of images: Tensor) -> Tensor { images }
+    package func autoencoder() -> (any Autoencoder)? { nil }
+    package func pictures(of images: Tensor) throws -> Tensor { try autoencoder()?.decode(images) ?? images }
     package func raster(of pictures: Tensor, _ sheet: SampleSheet) -> Raster {
         ImageGrid(columns: sheet.columns).draw(
             pictures.elements, labels: sheet.rows, rows: sheet.rowCount, height: pictures.shape[1],

@@ -1,4 +1,5 @@
 package import DMDFiles
+import DMDMigrations
 package import DMDModels
 import Foundation
 
@@ -42,19 +43,16 @@ package struct NetworkDescription: Equatable {
     ///
     /// Throws `CheckpointError.mismatch` if the file has none, or one that cannot be read.
     package init(_ file: SafetensorsFile) throws(CheckpointError) {
+        let metadata = StoredRecords.metadata(ofWeights: file.metadata)
         func value<Value>(_ key: String, _ decode: (Data) throws -> Value) throws(CheckpointError) -> Value? {
-            guard let text = file.metadata[key] else { return nil }
+            guard let text = metadata[key] else { return nil }
             do {
                 return try decode(Data(text.utf8))
             } catch {
                 throw .mismatch(path: file.path, reason: "its description of the network is damaged at \(key): \(text)")
             }
         }
-        let keys = ConfigurationLines(file.metadata[SafetensorsFile.configurationKey] ?? "")
-        guard
-            let network = try value(SafetensorsFile.networkKey, NetworkConfiguration.init(json:))
-                ?? keys.network.flatMap({ try? NetworkConfiguration(json: $0) })
-        else {
+        guard let network = try value(SafetensorsFile.networkKey, NetworkConfiguration.init(json:)) else {
             let isLoRA = file.entries.keys.contains { $0.contains("lora_") }
             throw .mismatch(
                 path: file.path,
@@ -63,48 +61,13 @@ package struct NetworkDescription: Equatable {
                     : "it does not describe its network; write it with dmd2 checkpoint export, or name the folder of a model"
             )
         }
-        let isFormerStudent = file.metadata[SafetensorsFile.networkKey] == nil && file.metadata["role"] == "student"
-        let sigmas =
-            try value(Self.sigmasKey) { try JSONDecoder().decode([Double].self, from: $0) }
-            ?? (isFormerStudent ? keys.studentSigmas : nil)
+        let sigmas = try value(Self.sigmasKey) { try JSONDecoder().decode([Double].self, from: $0) }
         let transform = try value(Self.transformKey) { try JSONDecoder().decode(ArrayTransform.self, from: $0) }
         guard transform?.fits(width: network.imageChannels, numberCount: network.numberCount) ?? true else {
             throw .mismatch(path: file.path, reason: "its transform belongs to another network")
         }
         self.init(
-            network, studentSigmas: sigmas, autoencoder: file.metadata[Self.autoencoderKey], transform: transform)
-        legend = file.metadata.filter { ["classes", "levels", "units"].contains($0.key) }
-    }
-}
-
-/// The configuration of a run as a file of weights has it: a line `section.key: value` for each key.
-private struct ConfigurationLines {
-    private let values: [String: Any]
-
-    init(_ text: String) {
-        let lines = text.split(separator: "\n").compactMap { line -> (String, Any)? in
-            guard let colon = line.firstRange(of: ": ") else { return nil }
-            let value = line[colon.upperBound...]
-            // Numbers, lists and words such as `true` are JSON, and names are not.
-            let json = try? JSONSerialization.jsonObject(with: Data(value.utf8), options: .fragmentsAllowed)
-            return (String(line[..<colon.lowerBound]), json ?? String(value))
-        }
-        values = Dictionary(lines) { first, _ in first }
-    }
-
-    /// The JSON of a `NetworkConfiguration`; nil if the lines do not describe one.
-    var network: Data? {
-        guard let backbone = values["network.type"] else { return nil }
-        var network: [String: Any] = ["backbone": backbone]
-        for (key, value) in values where key.hasPrefix("network.") {
-            network[String(key.dropFirst("network.".count))] = value
-        }
-        for name in ["resolution", "imageChannels", "classes"] { network[name] = values["data." + name] }
-        return try? JSONSerialization.data(withJSONObject: network)
-    }
-
-    /// The noise levels of the student's calls.
-    var studentSigmas: [Double]? {
-        (values["distil.studentSigmas"] as? [Any])?.compactMap { ($0 as? NSNumber)?.doubleValue }
+            network, studentSigmas: sigmas, autoencoder: metadata[Self.autoencoderKey], transform: transform)
+        legend = metadata.filter { ["classes", "levels", "units"].contains($0.key) }
     }
 }

@@ -1,9 +1,10 @@
 import ArgumentParser
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDKernels
 import DMDRuns
 import DMDTensors

@@ -1,10 +1,12 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDKernels
 import DMDModels
 import DMDRecipe

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDKernels
 import DMDModels
+import DMDPipelines
 import DMDPublished
 
 /// A kind of model that the project does not know: Stable Diffusion's networks with a text encoder that counts letters.

@@ -1,7 +1,10 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTraining

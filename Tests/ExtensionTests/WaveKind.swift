@@ -1,8 +1,9 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDRules
 import DMDRuns

@@ -59,7 +59,10 @@ struct StoredRun {
             let (new, known) = (try SafetensorsFile(path: path), try transform(weights))
             return try transform(new).filter { known[$0.key] != nil } == known
                 && new.entries.count == weights.entries.count
-                && weights.metadata.allSatisfy { $0 == "transform" || new.metadata[$0] == $1 }
+                && NetworkDescription(weights).network == NetworkDescription(new).network
+                && weights.metadata.allSatisfy {
+                    $0.starts(with: /transform|network|configuration|dmd2/) || new.metadata[$0] == $1
+                }
                 && weights.entries.keys.allSatisfy {
                     try weights.values($0, as: Float.self) == new.values($0, as: Float.self)
                 }
@@ -162,8 +165,39 @@ extension ProgramTests {
             #expect(try String(contentsOfFile: settings, encoding: .utf8).contains("recipe: plain"))
         }
 
-        /// Only here do the order of the files and the fit of a transform reach the weights.
-        @Test("So it does if it has to prepare its data again", arguments: Self.stoppedNames)
+        private static let withLostTransforms = ["4662535-numbered-files", "4662535-showers"]
+
+        @Test("A run whose lost transform we would not learn again is refused", arguments: withLostTransforms)
+        func lostTransform(name: String) async throws {
+            try StoredRun(name).unpack(into: sandbox)
+            try FileManager.default.removeItem(atPath: sandbox.path("run/latents"))
+            let outcome = try await sandbox.run("dmd2", StoredRun(name).firstCommand())
+            #expect(outcome.exitCode == 65 && outcome.errors.contains("transform.json is missing"), "\(outcome)")
+        }
+
+        /// A kill can come between any two of the files that a continued run replaces.
+        @Test("Every mixture of a run's former files with today's gives the same student")
+        func interrupted() async throws {
+            let run = StoredRun("0ee599d-events")
+            try run.unpack(into: sandbox)
+            let former = try sandbox.contents()
+            let outcome = try await sandbox.run("dmd2", ["run", "run", "--until", "distil"])
+            try #require(outcome.exitCode == 0, "\(outcome)")
+            let (todays, names) = (try sandbox.contents(), ["run.yaml", "network.json", "latents/source.json"])
+            try #require(names.allSatisfy { former[$0] != todays[$0] })
+            for mixture in 1..<1 << names.count {
+                for (bit, name) in names.enumerated() {
+                    let path = sandbox.path("run/" + name)
+                    try AtomicFile.remove(path)
+                    try (mixture >> bit & 1 == 1 ? todays : former)[name]?.write(to: URL(filePath: path))
+                }
+                try await expectExport("\(mixture).safetensors", of: run, as: "student.safetensors")
+            }
+        }
+
+        @Test(
+            "A stored run that prepares its data again reaches the same weights",
+            arguments: Set(Self.stoppedNames).subtracting(withLostTransforms))
         func sameWeightsFromTheFiles(name: String) async throws {
             let run = StoredRun(name)
             try run.unpack(into: sandbox)
@@ -177,10 +211,16 @@ extension ProgramTests {
         func exports(name: String, file: String) async throws {
             let run = StoredRun(name)
             try run.unpack(into: sandbox)
+            try await expectExport(file, of: run, as: file)
+        }
+
+        /// The run's folder stays as it is, so it may be read-only.
+        private func expectExport(_ output: String, of run: StoredRun, as file: String) async throws {
+            let before = try sandbox.contents()
             let outcome = try await sandbox.run(
-                "dmd2", ["checkpoint", "export", "run", "--role", "student", "--output", file])
+                "dmd2", ["checkpoint", "export", "run", "--role", "student", "--output", output])
             #expect(outcome.exitCode == 0, "\(outcome)")
-            #expect(try run.gives(file, at: sandbox.path(file)))
+            #expect(try run.gives(file, at: sandbox.path(output)) && sandbox.contents() == before)
         }
 
         @Test(

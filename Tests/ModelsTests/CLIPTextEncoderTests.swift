@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 @Suite struct CLIPTextEncoderTests {

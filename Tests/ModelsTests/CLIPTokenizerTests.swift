@@ -1,4 +1,5 @@
 import DMDModels
+import DMDPipelines
 import DMDPublished
 import Foundation
 import Testing

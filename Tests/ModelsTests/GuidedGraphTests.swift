@@ -1,5 +1,6 @@
 import DMDDiffusion
 import DMDONNX
+import DMDPipelines
 import DMDTensors
 import Testing
 

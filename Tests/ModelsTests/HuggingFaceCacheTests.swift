@@ -1,4 +1,5 @@
 import DMDFiles
+import DMDPipelines
 import Foundation
 import Testing
 

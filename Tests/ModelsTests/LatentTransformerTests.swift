@@ -8,6 +8,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 /// SD 3, PixArt-Σ and DiT beside diffusers.

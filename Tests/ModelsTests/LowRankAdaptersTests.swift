@@ -4,6 +4,7 @@ import DMDTestSupport
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 @Suite struct LowRankAdaptersTests {

@@ -1,5 +1,6 @@
 import DMDDevices
 import DMDDiffusion
+import DMDPipelines
 import DMDTensors
 import DMDTestSupport
 import Foundation

@@ -1,5 +1,6 @@
 import DMDFiles
 import DMDModels
+import DMDPipelines
 import DMDPublished
 import DMDTensors
 import DMDTestSupport

@@ -1,4 +1,5 @@
 import DMDDiffusion
+import DMDPipelines
 import DMDTensors
 import Foundation
 import Testing

@@ -1,4 +1,5 @@
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 extension UNetConfiguration {

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDFiles
 import DMDKernels
+import DMDPipelines
 import DMDTensors
 import DMDTestSupport
 import Foundation

@@ -4,6 +4,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 struct StableDiffusionConfigurationTests {

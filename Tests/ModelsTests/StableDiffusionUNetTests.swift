@@ -4,6 +4,7 @@ import DMDTensors
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 @Suite struct StableDiffusionUNetTests {

@@ -1,5 +1,6 @@
 import DMDDiffusion
 import DMDFiles
+import DMDPipelines
 import DMDTensors
 import Foundation
 import Testing

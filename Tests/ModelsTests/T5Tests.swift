@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import DMDModels
+@testable import DMDPipelines
 @testable import DMDPublished
 
 /// The states of T5 are compared in `LatentTransformerTests`.

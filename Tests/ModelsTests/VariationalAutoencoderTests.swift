@@ -1,4 +1,5 @@
 import DMDKernels
+import DMDPipelines
 import DMDTensors
 import Glibc
 import Testing

@@ -103,10 +103,8 @@ struct ONNXEdgeTests {
         #expect(x.slot?.gradient?.elements == [0, 0])
     }
 
-    @Test(
-        "An example has the same features in any batch, if rows of 7 are folded into the batch; earlier runs keep theirs",
-        arguments: [false, true])
-    func foldedBatch(isEarlier: Bool) throws {
+    @Test("An example has the same features in any batch, if rows of 7 are folded into the batch")
+    func foldedBatch() throws {
         let nodes = [
             Node("Reshape", ["x", "folded"], "rows"), Node("Mul", ["rows", "w"], "a"), Node("Tanh", ["a"], "b"),
             Node("Add", ["a", "b"], "sum"), Node("Reshape", ["sum", "flat"], "y"),
@@ -114,8 +112,7 @@ struct ONNXEdgeTests {
         let network = try ONNXNetwork(
             graph(
                 nodes, ["w": floats([1, 2]), "folded": StoredArray([-1, 7, 2]), "flat": StoredArray([-1, 42])],
-                width: 42),
-            isEarlier: isEarlier)
+                width: 42))
         let features = [1, 3, 7].map { batch in
             let x = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(batch, 42), step: 0, firstSample: 0)
             return network(
@@ -123,7 +120,7 @@ struct ONNXEdgeTests {
                 .frozen(weights(of: network)))[0]
                 .value.samples(0..<1).elements
         }
-        #expect(Set(features).count == (isEarlier ? 3 : 1))
+        #expect(Set(features).count == 1)
     }
 
     @Test("Times and labels outside their tables are found, also after arithmetic")

@@ -1,7 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDModels
 import DMDRecipe
 import DMDRuns

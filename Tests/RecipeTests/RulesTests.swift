@@ -1,6 +1,7 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDRules
 import DMDRuns

@@ -1,8 +1,9 @@
-import DMDApplications
 import DMDArrays
+import DMDConfiguration
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDKernels
 import DMDModels
 import DMDRecipe

@@ -1,8 +1,9 @@
-import DMDApplications
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
+import DMDJobs
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 import Logging
 
 /// Runs all stages, or those up to `last`, with that many threads as ranks, scheduled by rank 0. Returns what rank 0 announces:

@@ -1,5 +1,6 @@
+package import DMDConfiguration
 package import DMDRuns
-package import DMDTraining
+import DMDTraining
 import Foundation
 
 /// A run folder that goes away with this value.

@@ -1,6 +1,7 @@
-import DMDApplications
+package import DMDConfiguration
 package import DMDDiffusion
 import DMDEvaluation
+import DMDJobs
 import DMDKernels
 import DMDLibrary
 import DMDModels

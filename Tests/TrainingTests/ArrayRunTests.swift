@@ -1,11 +1,13 @@
-import DMDApplications
 import DMDArrays
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns

@@ -1,10 +1,12 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTestSupport
+import DMDTextToImage
 import DMDTraining
 import DMDTrainingTestSupport
 import Foundation

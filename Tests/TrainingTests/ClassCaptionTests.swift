@@ -1,6 +1,7 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDatasets
 import DMDFiles
+import DMDJobs
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

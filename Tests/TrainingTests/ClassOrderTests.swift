@@ -1,6 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDatasets
 import DMDFiles
+import DMDJobs
+import DMDMigrations
 import DMDModels
 import DMDRuns
 import DMDTraining
@@ -33,7 +35,9 @@ struct ClassOrderTests {
     }
 
     /// Prepares the data, and returns the brightness of each class in the order of their numbers.
-    private func learnt() throws -> [Float] {
+    private func learnt(version: String = "\(FormatVersion.current)") throws -> [Float] {
+        var configuration = configuration
+        configuration.run.defaults = try #require(FormatVersion(version))
         _ = try runAllStages(configuration, upTo: .prepare)
         let examples = try configuration.kind.openPreparedData()
         return try (0..<2).map { label in
@@ -66,12 +70,12 @@ struct ClassOrderTests {
     func unrecorded() throws {
         try write(["dog": 0, "dog house": 255])
         _ = try learnt()
-        for order in [["dog", "dog house"], ["dog house", "dog"]] {
+        for (version, order) in [("2", ["dog", "dog house"]), ("3", ["dog house", "dog"])] {
             try FileManager.default.removeItem(atPath: run.layout.latents)
             try Data(JSONEncoder().encode(order)).write(to: URL(filePath: record))
-            let begun = try learnt()
+            let begun = try learnt(version: version)
             try FileManager.default.removeItem(atPath: record)
-            #expect(try learnt() == begun)
+            #expect(try learnt(version: version) == begun)
             #expect(try JSONDecoder().decode([String].self, from: Data(contentsOf: URL(filePath: record))) == order)
         }
     }

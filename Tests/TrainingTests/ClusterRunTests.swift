@@ -1,9 +1,10 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTensors

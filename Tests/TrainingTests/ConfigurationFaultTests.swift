@@ -1,4 +1,4 @@
-import DMDApplications
+import DMDConfiguration
 import DMDRuns
 import DMDTraining
 import Foundation

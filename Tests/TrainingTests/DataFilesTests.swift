@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDRuns
 import DMDTestSupport
 import DMDTrainingTestSupport

@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDDiffusion
 import DMDTraining
 import Testing

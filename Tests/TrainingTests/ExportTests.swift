@@ -1,9 +1,11 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDEvaluation
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns

@@ -1,8 +1,9 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDONNX
 import DMDRuns

@@ -1,7 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTraining

@@ -3,7 +3,6 @@ import DMDModels
 import Foundation
 import Testing
 
-@testable import DMDApplications
 @testable import DMDArrays
 @testable import DMDEvaluation
 @testable import DMDTraining

@@ -1,10 +1,12 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
+import DMDJobs
 import DMDModels
+import DMDPictures
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

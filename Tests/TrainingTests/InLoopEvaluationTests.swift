@@ -1,12 +1,13 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDFiles
+import DMDPictures
 import DMDRuns
 import DMDTrainingTestSupport
 import Foundation
 import Logging
 import Testing
 
-@testable import DMDApplications
 @testable import DMDTraining
 
 struct InLoopEvaluationTests {

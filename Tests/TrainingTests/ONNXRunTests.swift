@@ -1,8 +1,10 @@
-import DMDApplications
 import DMDArrays
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns

@@ -1,12 +1,14 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDDiffusion
 import DMDEvaluation
+import DMDJobs
+import DMDPictures
 import DMDTensors
 import DMDTrainingTestSupport
 import Logging
 import Testing
 
-@testable import DMDApplications
 @testable import DMDTraining
 
 struct PictureMeasuresTests {
@@ -17,7 +19,7 @@ struct PictureMeasuresTests {
         if areLatents { configuration.data.autoencoder = "any" }
         let classifier = ImageClassifier(resolution: 8, imageChannels: 1, classes: 10)
         let measures = try PictureMeasures(
-            classifier, NetworkWeights(classifier.layout, seed: 1), data: data, heldOut: [],
+            classifier, NetworkWeights(classifier.layout, seed: 1), data: data, heldOut: [], configuration.kind,
             ranks: SharedWork(configuration: configuration, communicator: SelfCommunicator(), logger: Logger(label: ""))
         )
         let drawn = RandomStream(seed: 1, purpose: .evaluationNoise).normal(Shape(3, 8, 8, 1), step: 0, firstSample: 0)

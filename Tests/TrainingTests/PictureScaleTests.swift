@@ -1,8 +1,12 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
+import DMDJobs
 import DMDLibrary
+import DMDMigrations
 import DMDModels
+import DMDPictures
 import DMDRuns
 import DMDTensors
 import DMDTraining
@@ -65,7 +69,8 @@ struct PictureScaleTests {
 
     @Test("A run of an earlier version keeps its scale: all numbers that 16 bits can hold")
     func earlierVersion() throws {
-        let configuration = try configuration()
+        var configuration = try configuration()
+        configuration.run.defaults = try #require(FormatVersion("3"))
         try FileManager.default.createDirectory(atPath: run.layout.latents, withIntermediateDirectories: true)
         try Data().write(to: URL(filePath: run.layout.latents + "/batch-00000.safetensors"))
         #expect(try PictureScale(configuration, []).levels() == PictureLevels())

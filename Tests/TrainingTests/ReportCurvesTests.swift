@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDTensors

@@ -1,8 +1,11 @@
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns
@@ -12,7 +15,6 @@ import DMDTrainingTestSupport
 import Foundation
 import Testing
 
-@testable import DMDApplications
 @testable import DMDShowers
 @testable import DMDTraining
 

@@ -1,5 +1,5 @@
-import DMDApplications
 import DMDCommunication
+import DMDJobs
 import DMDRuns
 import DMDTensors
 import DMDTrainingTestSupport

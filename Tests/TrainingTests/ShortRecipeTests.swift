@@ -1,7 +1,10 @@
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns
@@ -11,7 +14,6 @@ import DMDTrainingTestSupport
 import Foundation
 import Testing
 
-@testable import DMDApplications
 @testable import DMDTraining
 
 /// Whole runs of `distil.recipe: short`, on points with a known distribution.

@@ -1,5 +1,6 @@
-import DMDApplications
+import DMDConfiguration
 import DMDDiffusion
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTraining

@@ -1,10 +1,13 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDKernels
 import DMDModels
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTensors

@@ -1,5 +1,7 @@
 import DMDArrays
+import DMDConfiguration
 import DMDDatasets
+import DMDExport
 import DMDFiles
 import DMDTestSupport
 import DMDTraining
@@ -7,7 +9,6 @@ import DMDTransforms
 import Foundation
 import Testing
 
-@testable import DMDApplications
 @testable import DMDRuns
 
 /// What a run keeps out of its student unless it is asked.

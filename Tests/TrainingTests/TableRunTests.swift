@@ -1,8 +1,11 @@
 import DMDArrays
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDTensors
@@ -12,7 +15,6 @@ import DMDTransforms
 import Foundation
 import Testing
 
-@testable import DMDApplications
 @testable import DMDEvaluation
 @testable import DMDRuns
 @testable import DMDShowers
@@ -293,14 +295,15 @@ struct TableRunTests {
 
     @Test("The evaluation sees what a transform loses, because its real examples are those of the file")
     func realExamples() throws {
-        var run = try FileRun()
-        try run.write("times.csv", lines: ["t"] + (0..<500).map { "\(1.7e9 + Double($0) / 10)" })
-        try run.configure("times.csv")
-        let table = try run.configuration.kind.open()
-        try TableFile([.init(Field(name: "t")) { $0.map { 1.7e9 + Double($0) / 10 } }], count: table.count).write(
-            to: run.path("times.h5"))
-        // The transform of that version rounds all these times to one float32.
-        try run.configure("times.h5") { ($0.run.defaults, $0.data.transform, $0.data.values) = (4, .linear, ["t"]) }
+        var (first, run) = (try FileRun(), try FileRun())
+        try first.write("times.csv", lines: ["t"] + (0..<500).map { _ in "0.5" })
+        try first.configure("times.csv")
+        _ = try runAllStages(first.configuration, upTo: .teacher)
+        let teacher = first.path("teacher.safetensors")
+        _ = try first.export(.teacher).write(to: teacher)
+        // The teacher's transform turns all these times into one.
+        try run.write("times.csv", lines: ["t"] + (0..<500).map { "\(0.5 + Double($0) / 10)" })
+        try run.configure("times.csv") { $0.teacher.weights = teacher }
         #expect(try run.train().student.certificate?.passes == false)
     }
 
@@ -315,6 +318,23 @@ struct TableRunTests {
         for part in 1...2 { try FileManager.default.removeItem(atPath: run.path("part_\(part).csv")) }
         #expect(try run.train().student.certificate != nil)
         #expect(try String(contentsOfFile: run.layout.report, encoding: .utf8).contains("files are gone"))
+    }
+
+    @Test("A run that has learnt its data is read without them, and keeps its examples if the files now give others")
+    func learntData() throws {
+        var run = try FileRun()
+        try run.write("events.csv", lines: Self.events())
+        try run.configure("events.csv")
+        _ = try runAllStages(run.configuration, upTo: .teacher)
+        let count = try run.configuration.kind.open().count
+        // Without the record of the file, other rows look like the work of another reader.
+        try FileManager.default.removeItem(atPath: run.layout.dataFiles)
+        for lines in [Self.events(900), ["no table"]] {
+            try run.write("events.csv", lines: lines)
+            let continued = try RunConfiguration.load(path: run.layout.path)
+            #expect(try continued.network == run.configuration.network && continued.kind.open().count == count)
+        }
+        #expect(throws: ConfigurationError.self) { try RunConfiguration.load(path: run.layout.path, fresh: true) }
     }
 
     @Test("A given teacher brings its transform, and other columns are refused")

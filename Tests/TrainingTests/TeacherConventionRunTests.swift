@@ -1,9 +1,11 @@
-import DMDApplications
 import DMDArrays
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDModels
 import DMDRuns

@@ -1,9 +1,11 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDEvaluation
 import DMDFiles
+import DMDJobs
+import DMDPictures
 import DMDRuns
 import DMDTraining
 import DMDTrainingTestSupport

@@ -119,10 +119,13 @@ package final class CheckpointReader: Sendable {
 
 extension Checkpoint {
     /// Throws `mismatch` unless `destinations` are exactly the tensors of the checkpoint, with the same shapes.
-    package func checkFits<Elements>(_ destinations: [NamedTensor<Elements>]) throws(CheckpointError) {
+    /// Stored tensors for which `isSpare` holds need no destination.
+    package func checkFits<Elements>(
+        _ destinations: [NamedTensor<Elements>], isSpare: (String) -> Bool = { _ in false }
+    ) throws(CheckpointError) {
         let stored = manifest.tensors
         let missing = destinations.filter { stored[$0.name]?.shape != $0.shape }.map { "\($0.name) \($0.shape)" }
-        let unexpected = Set(stored.keys).subtracting(destinations.map(\.name)).sorted()
+        let unexpected = Set(stored.keys.filter { !isSpare($0) }).subtracting(destinations.map(\.name)).sorted()
         guard missing.isEmpty && unexpected.isEmpty else {
             throw .mismatch(
                 path: folder,

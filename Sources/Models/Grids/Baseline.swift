@@ -8,7 +8,7 @@ import Foundation
 /// multiple of one interpolated map, plus a number.
 ///
 /// What is left can be a thousandth of the values. A network that must carry the map itself through its layers is not that exact.
-package struct Baseline: Sendable, Equatable, Codable {
+package struct Baseline: Sendable, HasEmptyValue {
     package struct Channel: Sendable, Equatable, Codable {
         /// It counts the channels of all maps, from 0.
         package let map: Int
@@ -23,6 +23,8 @@ package struct Baseline: Sendable, Equatable, Codable {
     package var channels: [Channel] = []
     /// Of the examples about it.
     package var deviation = 1.0
+
+    package init() {}
 
     /// Least squares, with the best map for each channel. Traps: without maps.
     package static func fitted(to examples: [[Float]], conditions: [[Float]], _ network: NetworkConfiguration)

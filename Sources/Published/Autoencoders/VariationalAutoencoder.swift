@@ -86,7 +86,7 @@ extension VariationalAutoencoder {
     }
 
     /// Throws the same errors as `loadWeights`, but reads no weights.
-    func checkWeights(_ files: [SafetensorsFile]) throws(CheckpointError) {
+    package func checkWeights(_ files: [SafetensorsFile]) throws(CheckpointError) {
         try NetworkWeights.places(of: layout, in: files, storedName: AttentionLayer.Names.stored(in: files))
     }
 }
@@ -193,7 +193,7 @@ package struct AutoencoderConfiguration: Sendable, Equatable {
 
 extension AutoencoderConfiguration {
     /// `isShifted` says whether diffusers' pipeline applies `shift_factor`.
-    init(_ file: JSONFile, isShifted: Bool = false) throws(ModelFolderError) {
+    package init(_ file: JSONFile, isShifted: Bool = false) throws(ModelFolderError) {
         channels = try file.counts("block_out_channels")
         try file.require([
             "down_block_types": .list(channels.map { _ in "DownEncoderBlock2D" }),

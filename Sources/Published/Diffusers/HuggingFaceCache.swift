@@ -5,14 +5,14 @@ import Foundation
 ///
 /// A model `OWNER/NAME` lies in `models--OWNER--NAME/snapshots/COMMIT`. The files in `refs` beside `snapshots` have the
 /// commit of each branch.
-struct HuggingFaceCache {
+package struct HuggingFaceCache {
     /// Where `huggingface_hub` has it.
     let path: String
     private let home: String
 
     private static let prefix = "models--"
 
-    init(environment: [String: String] = ProcessInfo.processInfo.environment) {
+    package init(environment: [String: String] = ProcessInfo.processInfo.environment) {
         let given = environment.filter { !$0.value.isEmpty }
         home = given["HOME"] ?? NSHomeDirectory()
         let libraries = given["HF_HOME"] ?? (given["XDG_CACHE_HOME"] ?? "~/.cache") + "/huggingface"
@@ -35,7 +35,7 @@ struct HuggingFaceCache {
     /// snapshot. Every other text is a path, and so is a name that a file or folder has.
     ///
     /// Throws: for a name that is not in the cache, unless it looks like the path of a missing file.
-    func place(of given: String) throws(ModelFolderError) -> String {
+    package func place(of given: String) throws(ModelFolderError) -> String {
         let files = FileManager.default
         let place = files.fileExists(atPath: given) ? given : Self.expandingTilde(given, home: home)
         if files.fileExists(atPath: place) {
@@ -73,7 +73,7 @@ struct HuggingFaceCache {
 
     /// `OWNER/NAME` of the model that a path in any such cache belongs to, and then the folders below its snapshot. Nil for
     /// other paths.
-    static func name(at path: String) -> String? {
+    package static func name(at path: String) -> String? {
         let place = URL(filePath: path)
         for folders in [place.standardizedFileURL, place.resolvingSymlinksInPath()].map(\.pathComponents) {
             guard let model = folders.lastIndex(where: { $0.hasPrefix(prefix) }),

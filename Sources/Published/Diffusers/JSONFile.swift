@@ -22,7 +22,7 @@ package struct JSONFile {
     }
 
     /// Reads a whole JSON file as one type.
-    static func decode<Content: Decodable>(_ path: String) throws(ModelFolderError) -> Content {
+    package static func decode<Content: Decodable>(_ path: String) throws(ModelFolderError) -> Content {
         guard let bytes = FileManager.default.contents(atPath: path) else { throw .missing(path: path) }
         if LFSPointer.begins(bytes) { throw .notDownloaded(path: path) }
         let decoder = JSONDecoder()
@@ -37,16 +37,16 @@ package struct JSONFile {
     package subscript(key: String) -> JSONValue? { values[key] }
 
     /// False if the key is absent or null.
-    func has(_ key: String) -> Bool { values[key] ?? .null != .null }
+    package func has(_ key: String) -> Bool { values[key] ?? .null != .null }
 
     /// The file as JSON, with other values for some keys.
-    func json(changing changes: [String: JSONValue]) -> String {
+    package func json(changing changes: [String: JSONValue]) -> String {
         JSONValue.file(values.merging(changes) { $1 })
     }
 
     /// The parts of a model that its index names: the keys whose value is a library and a class. They are names of
     /// folders. None can lead out of the model's folder.
-    var parts: [String] {
+    package var parts: [String] {
         values.filter { key, value in
             value.elements.count == 2 && !value.elements.contains(.null)
                 && key.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" }
@@ -55,7 +55,7 @@ package struct JSONFile {
 
     /// The pipeline of a model's index that draws pictures of texts. Those that change a picture, or guide in another way,
     /// have the same parts.
-    var pipelineName: String {
+    package var pipelineName: String {
         guard case .text(let name) = values["_class_name"] else { return "" }
         return ["Img2Img", "Inpaint", "Legacy", "PAG"].reduce(name) { $0.replacing($1, with: "") }
     }
@@ -84,7 +84,7 @@ package struct JSONFile {
     }
 
     /// Nil if the key is absent or null.
-    func number(_ key: String, in range: ClosedRange<Double>) throws(ModelFolderError) -> Double? {
+    package func number(_ key: String, in range: ClosedRange<Double>) throws(ModelFolderError) -> Double? {
         guard has(key) else { return nil }
         guard case .number(let number) = values[key], range.contains(number) else {
             throw refusal(key, supported: "a number from \(range.lowerBound) to \(range.upperBound)")
@@ -191,7 +191,7 @@ extension JSONValue: CustomStringConvertible {
     }
 
     /// The content of a JSON file, with a line for each value.
-    static func file(_ values: [String: JSONValue]) -> String {
+    package static func file(_ values: [String: JSONValue]) -> String {
         let lines = values.sorted { $0.key < $1.key }.map { "  \(quoted($0)): \($1)" }
         return "{\n" + lines.joined(separator: ",\n") + "\n}\n"
     }

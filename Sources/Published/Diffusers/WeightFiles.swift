@@ -6,17 +6,17 @@ import Foundation
 ///
 /// Publishers often offer the same weights several times. The name of a file then has the name of its variant, such as
 /// `model.fp16.safetensors`. Large networks are in several files, which an index lists.
-struct WeightFiles {
-    let paths: [String]
+package struct WeightFiles {
+    package let paths: [String]
 
     /// The beginning of the names that diffusers gives to weights.
-    static let diffusersStem = "diffusion_pytorch_model"
+    package static let diffusersStem = "diffusion_pytorch_model"
 
     /// Finds the files. The first choice are those without a variant, then full precision before half, and averaged
     /// weights before others. Files that were not downloaded are no choice.
     ///
     /// Throws: if there are none. `stem` is the beginning of their names.
-    init(in folder: String, stem: String) throws(ModelFolderError) {
+    package init(in folder: String, stem: String) throws(ModelFolderError) {
         let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
         // What was converted from the .bin files of transformers keeps their names.
         let choices = [stem, "pytorch_" + stem].flatMap { stem in
@@ -48,7 +48,7 @@ struct WeightFiles {
     }
 
     /// The name of one of several files, whose `number` begins at 1.
-    static func name(_ stem: some StringProtocol, part number: Int, of count: Int) -> String {
+    package static func name(_ stem: some StringProtocol, part number: Int, of count: Int) -> String {
         "\(stem)-" + String(format: "%05d-of-%05d.safetensors", number, count)
     }
 

@@ -25,7 +25,7 @@ package struct RunOptions: ParsableArguments {
     }
 
     /// The configuration in a file with these options. `settings` are further overrides, which win.
-    package func configuration<Configuration: ConfigurationFile>(
+    package func configuration<Configuration: RunnableConfiguration>(
         path: String, settings: [String] = []
     ) throws(ConfigurationError) -> Configuration {
         try Configuration.load(
@@ -33,8 +33,8 @@ package struct RunOptions: ParsableArguments {
     }
 
     /// True if the run starts over, as `--fresh` asks and a test run always does. A job that is started again does not.
-    package func beginsAgain(_ configuration: some ConfigurationFile) -> Bool {
-        (fresh || configuration.isProbe(overrides: overrides.assignments, stopAfter))
+    package func beginsAgain(_ configuration: some RunnableConfiguration) -> Bool {
+        (fresh || RunSettings.isProbe(overrides: overrides.assignments, stopAfter))
             && BatchJob()?.hasBegun(RunFolderLayout(configuration.run.folder)) != true
     }
 
@@ -117,7 +117,7 @@ package struct StartedProgramOptions: ParsableArguments {
     package init() {}
 
     /// The configuration with these options. `settings` are further overrides, which win.
-    package func configuration<Configuration: ConfigurationFile>(
+    package func configuration<Configuration: RunnableConfiguration>(
         settings: [String] = []
     ) throws(ConfigurationError) -> Configuration {
         try run.configuration(path: config, settings: settings)

@@ -6,12 +6,8 @@ import Foundation
 package protocol ConfigurationFile: Sendable, Equatable {
     /// Every key of the file, in the order in which it is written.
     static var schema: [ConfigurationKey<Self>] { get }
-    /// Every condition on several keys.
-    static var relations: [ConfigurationRelation<Self>] { get }
     /// The values that an error message suggests.
     static var example: Self { get }
-    /// The values that keys had in earlier versions if a file did not name them.
-    static var formerDefaults: [FormerDefault<Self>] { get }
     /// True if the file may have sections that the schema lacks: another program reads them.
     static var allowsOtherSections: Bool { get }
 
@@ -25,6 +21,12 @@ package protocol ConfigurationFile: Sendable, Equatable {
     /// The same configuration with the values that a key such as `distil.recipe` proposes for others. Those that a file does not
     /// name get them.
     var withPresets: Self { get }
+}
+
+/// A configuration that a program runs: its keys must fit together, and fit the files that they name.
+package protocol RunnableConfiguration: ConfigurationFile {
+    /// Every condition on several keys.
+    static var relations: [ConfigurationRelation<Self>] { get }
 
     /// Reads the files and folders that keys name, and stores what they say about the run. Called after all keys are
     /// read. If the configuration `continuesRun`, what this run has kept can stand in for files that are gone.
@@ -44,15 +46,11 @@ package protocol ConfigurationFile: Sendable, Equatable {
 }
 
 extension ConfigurationFile {
-    package static var formerDefaults: [FormerDefault<Self>] { [] }
     package static var allowsOtherSections: Bool { false }
-    package mutating func readNamedFiles(continuesRun: Bool) {}
     package var withPresets: Self { self }
-    package var missingFile: ConfigurationError? { nil }
-    package func unchangedFiles(since earlier: Self) -> Set<String> { [] }
 }
 
-extension ConfigurationFile {
+extension RunnableConfiguration {
     /// Reads a configuration for a program that takes `--stop-after`.
     ///
     /// A run that stops early is only a test. So it gets a folder of its own, `FOLDER-stop-N`, and leaves the real run
@@ -61,13 +59,15 @@ extension ConfigurationFile {
         path: String, overrides: [String], stopAfter: Int?, fresh: Bool = false
     ) throws(ConfigurationError) -> Self {
         guard let stopAfter else { return try load(path: path, overrides: overrides, fresh: fresh) }
-        var configuration = try load(path: path, overrides: overrides + ["run.stopAfter=\(stopAfter)"], fresh: fresh)
-        if configuration.isProbe(overrides: overrides, stopAfter) { configuration.run.folder += "-stop-\(stopAfter)" }
+        let isProbe = isProbe(overrides: overrides, stopAfter)
+        var configuration = try load(
+            path: path, overrides: overrides + ["run.stopAfter=\(stopAfter)"], fresh: fresh || isProbe)
+        if isProbe { configuration.run.folder += "-stop-\(stopAfter)" }
         return configuration
     }
 
     /// True if the run is a test in a folder of its own, which begins again each time it is started.
-    package func isProbe(overrides: [String], _ stopAfter: Int?) -> Bool {
+    package static func isProbe(overrides: [String], _ stopAfter: Int?) -> Bool {
         stopAfter != nil && !overrides.contains { $0.hasPrefix("run.folder=") }
     }
 }
@@ -116,10 +116,9 @@ extension ConfigurationFile {
 
     /// One `section.key: value` line for each key that decides what is computed, in a fixed order.
     ///
-    /// Two runs with the same text compute the same weights from the same data; its hash identifies the recipe. A newer key is
-    /// only in it if it changes something, so that the text of an earlier run stays the same.
+    /// Two runs with the same text compute the same weights from the same data.
     package var canonicalText: String {
-        Self.schema.filter { !$0.mayChangeOnResume && $0.valueBefore != $0.write(self) }
+        Self.schema.filter { !$0.mayChangeOnResume }
             .map { "\($0.name): \($0.write(self))\n" }.joined()
     }
 }

@@ -4,8 +4,6 @@ import Yams
 package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     /// Section and key: `distil.ratio`.
     package let name: String
-    /// The name of the key in earlier versions. Files with this name can still be read.
-    package let formerName: String?
     /// The meaning of the value, with its unit. Error messages, the written file and the manual show it.
     package let meaning: String
     /// The kind of value: "a whole number".
@@ -16,8 +14,6 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     package private(set) var mayChangeOnResume: Bool
     /// When a run can no longer change the value.
     package private(set) var binding: SettingBinding
-    /// The value, in YAML, that does what versions without the key did. Nil if all versions have the key.
-    let valueBefore: String?
     /// Stores the value of a node. Returns what is wrong with it and what to do, or nil. A wrong value is not stored.
     let read: @Sendable (Node, inout Configuration) -> String?
     /// The value in YAML.
@@ -39,16 +35,13 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     /// so a run that continues keeps it.
     ///
     /// `files` says that the value names files. The texts in it are names of other things, such as `photons`.
-    ///
-    /// A new key needs `before`: see ``valueBefore``.
     package init<Value: ConfigurationValue>(
         _ name: String, _ path: any WritableKeyPath<Configuration, Value> & Sendable, _ rule: ConfigurationRule<Value>,
         _ meaning: String, mayChangeOnResume: Bool = false, binding: SettingBinding? = nil,
-        formerly formerName: String? = nil, following: (@Sendable (Configuration) -> Value)? = nil,
-        followsByDefault: Bool = false, files otherNames: Set<String>? = nil, before valueBefore: Value? = nil
+        following: (@Sendable (Configuration) -> Value)? = nil,
+        followsByDefault: Bool = false, files otherNames: Set<String>? = nil
     ) where Configuration: ConfigurationFile {
-        (self.name, self.formerName, self.valueBefore) = (name, formerName, valueBefore?.yaml)
-        self.meaning = meaning
+        (self.name, self.meaning) = (name, meaning)
         self.mayChangeOnResume = mayChangeOnResume
         self.binding = mayChangeOnResume ? .never : binding ?? .ofSection(String(name.prefix { $0 != "." }))
         (kind, requirement) = (Value.kind + (following == nil ? "" : " or auto"), rule.requirement)
@@ -78,7 +71,7 @@ package struct ConfigurationKey<Configuration: Sendable>: Sendable {
     }
 
     private init<Part>(_ key: ConfigurationKey<Part>, in path: any WritableKeyPath<Configuration, Part> & Sendable) {
-        (name, formerName, meaning, valueBefore) = (key.name, key.formerName, key.meaning, key.valueBefore)
+        (name, meaning) = (key.name, key.meaning)
         (kind, requirement) = (key.kind, key.requirement)
         (mayChangeOnResume, binding) = (key.mayChangeOnResume, key.binding)
         follow = key.follow.map { follow in
@@ -171,56 +164,5 @@ package struct ConfigurationRelation<Configuration: Sendable>: Sendable {
     /// The same condition for a configuration that contains this one at `path`.
     package func inside<Whole>(_ path: any KeyPath<Whole, Configuration> & Sendable) -> ConfigurationRelation<Whole> {
         ConfigurationRelation<Whole>(key, others) { problem($0[keyPath: path]) }
-    }
-}
-
-/// The value that a key had in earlier versions if a configuration did not name it.
-///
-/// A run keeps the defaults that it began with. So it can continue with the same file after an update.
-package struct FormerDefault<Configuration: Sendable>: Sendable {
-    /// Section and key: `distil.ratio`.
-    let key: String
-    /// The last version of the defaults that had this one. See ``DefaultsVersion``.
-    let lastVersion: Int
-    /// The value in YAML. It may follow from the keys that the configuration names.
-    let value: @Sendable (Configuration) -> String
-
-    package init(_ key: String, upTo lastVersion: Int, _ value: @escaping @Sendable (Configuration) -> String) {
-        (self.key, self.lastVersion, self.value) = (key, lastVersion, value)
-    }
-
-    package init(_ key: String, upTo lastVersion: Int, _ value: String) {
-        self.init(key, upTo: lastVersion) { _ in value }
-    }
-}
-
-/// The versions of the defaults. `run.defaults` names one of them, and `run.yaml` has always done so since version 3.
-///
-/// | version | commits | how to know it |
-/// |---|---|---|
-/// | 1 | up to a97ec6e | `run.yaml` has no `distil.criticKnowsCall` |
-/// | 2 | up to 07f00f7 | it has that key, but no `run.defaults` |
-/// | 3 | up to 0ee599d | `run.defaults: 3` |
-/// | 4 | up to 4662535 | `run.defaults: 4` |
-/// | 5 | up to 0e29875 | `run.defaults: 5` |
-/// | 6 | up to f0eca60 | `run.defaults: 6` |
-/// | 7 | since then | `run.defaults: 7` |
-package enum DefaultsVersion {
-    /// The version of today's defaults. Raise it if you change a default after a release, and enter the old value into
-    /// the configuration's `formerDefaults`.
-    package static let current = 7
-
-    static let key = "run.defaults"
-    /// A run records every key, but users never write all of these.
-    private static let recordedKeys: Set = [
-        "run.stopAfter", "launch.growAfterSeconds", "coordinator.windowSteps", "checkpoints.nodeEverySteps",
-    ]
-
-    /// The version of a file that names these keys; nil if it was written by hand. `named` is the value of
-    /// `run.defaults`.
-    static func of(_ keys: Set<String>, named: Int?) -> Int? {
-        if let named { return named }
-        guard recordedKeys.isSubset(of: keys) else { return nil }
-        return keys.contains("distil.criticKnowsCall") ? 2 : 1
     }
 }

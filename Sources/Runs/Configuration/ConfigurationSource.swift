@@ -1,3 +1,6 @@
+import DMDFiles
+import DMDMigrations
+import Foundation
 import Yams
 
 /// The values given for keys, before their types are known. `--set` arguments replace values from the file.
@@ -75,8 +78,29 @@ struct ConfigurationSource {
         entries.append((key, Entry(node: node, location: Self.commandLine)))
     }
 
-    /// The version of the defaults for keys that are not given; nil if the file was written by hand and names none.
-    var defaultsVersion: Int? { DefaultsVersion.of(Set(entries.map(\.key)), named: value(DefaultsVersion.key)) }
+    /// The text of each value that is no list.
+    private var settings: [String: String] {
+        Dictionary(entries.map { ($0.key, $0.entry.node.scalar?.string ?? "") }) { $1 }
+    }
+
+    /// Nil if the file was written by hand and names none.
+    var version: FormatVersion? { FormatVersion(ofSettings: settings) }
+
+    /// Gives keys today's names, and omitted keys the values that they had in the returned version. That is the file's own, or else
+    /// that of the run which it continues.
+    mutating func convert(continuesRun: Bool) throws(ConfigurationError) -> FormatVersion {
+        let version = self.version ?? (continuesRun ? FormatVersion(ofRunIn: folder) : nil) ?? .current
+        if version.isUnknown {
+            throw .newer(
+                path: self.version == nil ? RunFolderLayout(folder).configuration : fileName,
+                reason: "\(FormatVersion.key) is \(version), this one knows \(FormatVersion.current)")
+        }
+        entries = entries.map { (version.name(ofKey: $0.key), $0.entry) }
+        for (key, yaml) in version.defaults(beside: settings).sorted(by: <) {
+            entries.append((key, Entry(node: Node(yaml, .implicit, .plain), location: fileName)))
+        }
+        return version
+    }
 
     /// The run folder.
     var folder: String { value("run.folder") ?? RunIdentity.defaultFolder(name: value("run.name") ?? "") }
@@ -111,6 +135,17 @@ struct ConfigurationSource {
     }
 
     private static func firstLine(of error: any Error) -> String { String("\(error)".prefix { !$0.isNewline }) }
+}
+
+extension FormatVersion {
+    /// Nil if the folder has no run.
+    init?(ofRunIn folder: String) {
+        let path = RunFolderLayout(folder).configuration
+        guard let yaml = FileManager.default.contents(atPath: path).flatMap({ UnicodeText.decode([UInt8]($0)) }),
+            let version = ConfigurationSource(yaml: yaml, fileName: path, overrides: []).version
+        else { return nil }
+        self = version
+    }
 }
 
 extension Node {

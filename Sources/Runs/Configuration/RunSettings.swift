@@ -1,10 +1,11 @@
 package import DMDCoordination
 package import DMDFiles
+package import DMDMigrations
 import Foundation
 
 /// The sections that `dmd2` and `dmd2-coordinator` read: name and folder of the run, launch, supervision, and which
 /// checkpoints stay. Only the worker reads the others.
-package struct RunSettings: ConfigurationFile {
+package struct RunSettings: RunnableConfiguration {
     package var run = RunIdentity()
     package var launch = LaunchConfiguration()
     package var coordinator = CoordinatorConfiguration()
@@ -18,6 +19,11 @@ package struct RunSettings: ConfigurationFile {
     package static let example = RunSettings(name: "digits")
     package static let allowsOtherSections = true
     package static let schema = runKeys + launchKeys + coordinatorKeys + checkpointKeys
+
+    // Only the worker opens the files that keys name.
+    package mutating func readNamedFiles(continuesRun: Bool) {}
+    package var missingFile: ConfigurationError? { nil }
+    package func unchangedFiles(since earlier: Self) -> Set<String> { [] }
 
     /// Keys whose values do not change what is computed.
     private static func changeable(_ keys: [ConfigurationKey<Self>]) -> [ConfigurationKey<Self>] {
@@ -33,7 +39,7 @@ package struct RunSettings: ConfigurationFile {
             "run.stopAfter", \.run.stopAfter, .atLeast(0),
             "end each training stage after this many steps; 0 = train to the end", binding: .never),
         ConfigurationKey(
-            DefaultsVersion.key, \.run.defaults, .within(1...DefaultsVersion.current),
+            FormatVersion.key, \.run.defaults, .any,
             "version of the defaults for omitted keys; a run keeps the version that it began with",
             mayChangeOnResume: true),
     ]
@@ -176,14 +182,17 @@ package struct RunSettings: ConfigurationFile {
 
 // The sections with their defaults. The schema above has the meaning of each key.
 
+extension FormatVersion: ConfigurationValue {
+    package static let kind = "a whole number from 1 to \(current)"
+}
+
 /// The section `run`.
 package struct RunIdentity: Sendable, Equatable {
     package var name = ""
     /// Relative to the working directory unless it begins with a slash.
     package var folder = ""
     package var seed: UInt64 = 1
-    /// See ``DefaultsVersion``.
-    package var defaults = DefaultsVersion.current
+    package var defaults = FormatVersion.current
     /// A run that stops early is not evaluated.
     package var stopAfter = 0
 
@@ -212,13 +221,16 @@ package struct LaunchConfiguration: Sendable, Equatable {
 
     package init() {}
 
+    package var usesOwnKernels: Bool { device == "cpu" }
+
     /// The threads of all ranks together, for a command that does their work in one process.
     package var threadsOfAllRanks: Int { ranks * threadsPerRank }
     /// Those of a tool that works alone. It may run on a smaller machine than the run did.
     package var threadsOfTool: Int { min(threadsOfAllRanks, ThisMachine.coreCount) }
 
     /// True if the run may have other machines: from a file, a script, its Slurm job or its launcher.
-    package func findsHosts(in environment: [String: String] = ProcessInfo.processInfo.environment) -> Bool {
+    package func findsHosts() -> Bool {
+        let environment = ProcessInfo.processInfo.environment
         if let launcher = Launcher(environment: environment), launcher.lendsRanks { return launcher.spansMachines }
         return !hostFile.isEmpty || !discoveryScript.isEmpty || (Int(environment["SLURM_JOB_NUM_NODES"] ?? "") ?? 0) > 1
     }

@@ -1,5 +1,6 @@
 package import DMDCoordination
 package import DMDFiles
+import DMDMigrations
 import Foundation
 
 /// A run folder that this process owns until the value goes away: locked, and made with this configuration.
@@ -21,10 +22,12 @@ package final class OwnedRunFolder {
     /// With `fresh`, the files of an earlier run are moved to `previous` inside the folder. Otherwise that run must
     /// have the same settings, as far as they decide what is computed. Throws `CheckpointError.locked` if a live run
     /// owns the folder, and `RunFolderError` if it has other settings, or files of the user that are in the way.
-    package convenience init(configuration: some ConfigurationFile, fresh: Bool, readers: Readers = .everybody) throws {
+    package convenience init(configuration: some RunnableConfiguration, fresh: Bool, readers: Readers = .everybody)
+        throws
+    {
         try self.init(locking: configuration.run.folder, configuration.checkpoints.retention, readers)
         if !fresh { try Self.checkSettings(configuration) }
-        try begin(configuration.recordedYAML, choices: nil, fresh: fresh, readers)
+        try begin(configuration.recordedYAML, configuration.run, choices: nil, fresh: fresh, readers)
     }
 
     /// The same for a configuration that the worker has checked, without the lock. Throws if the folder has changed since, or
@@ -37,7 +40,7 @@ package final class OwnedRunFolder {
         guard layout.revision == check.folderRevision, !continues || choices == nil || choices == RunChoices(in: layout)
         else { throw RunFolderError.overtaken(folder: layout.path) }
         if fresh { endEarlierLaunch() }
-        try begin(check.configuration, choices: continues ? nil : choices, fresh: fresh, check.readers)
+        try begin(check.configuration, settings.run, choices: continues ? nil : choices, fresh: fresh, check.readers)
     }
 
     private init(locking path: String, _ retention: RetentionPolicy, _ readers: Readers) throws {
@@ -50,7 +53,9 @@ package final class OwnedRunFolder {
 
     /// A new run records its settings at once, so that no other run takes the folder. One that continues may fail to
     /// start, and must then leave the file as it is.
-    private func begin(_ settings: String, choices: RunChoices?, fresh: Bool, _ readers: Readers) throws {
+    private func begin(_ settings: String, _ run: RunIdentity, choices: RunChoices?, fresh: Bool, _ readers: Readers)
+        throws
+    {
         // The folder may be the user's, so its own permissions stay.
         func limitReaders() {
             for entry in layout.ownEntriesWithKeptRuns + [RunFolderLayout.lockName] {
@@ -64,6 +69,7 @@ package final class OwnedRunFolder {
             try BatchJob()?.noteBeginning(layout)
         } else {
             try dropTornJournal()
+            try run.defaults.removeOutdatedFiles(inRun: layout.path)
         }
         try choices?.write(to: layout)
         unrecordedSettings = settings
@@ -98,7 +104,7 @@ package final class OwnedRunFolder {
     ///
     /// Programs call this first, then look for everything else that may be missing, and take the folder last. So a run
     /// that cannot begin leaves no files.
-    package static func checkAvailability(configuration: some ConfigurationFile, fresh: Bool) throws {
+    package static func checkAvailability(configuration: some RunnableConfiguration, fresh: Bool) throws {
         let layout = RunFolderLayout(configuration.run.folder)
         try checkIsFree(layout, fresh: fresh)
         if fresh { return }
@@ -114,7 +120,7 @@ package final class OwnedRunFolder {
         if fresh, !layout.ownEntries.isEmpty { try layout.checkCanSetAside() }
     }
 
-    private static func checkSettings<Configuration: ConfigurationFile>(_ configuration: Configuration) throws {
+    private static func checkSettings<Configuration: RunnableConfiguration>(_ configuration: Configuration) throws {
         let path = configuration.run.folder
         let recorded = RunFolderLayout(path).configuration
         guard FileManager.default.fileExists(atPath: recorded) else { return }

@@ -42,7 +42,7 @@ extension RunFolderLayout {
 
     private var isOfRun: Bool {
         let hasConfiguration = DurableFolder.isFile(configuration)
-        // Only a run's record has every key. Versions up to f0eca60 wrote their choices before they took the lock.
+        // Only a run's record has every key. Choices alone are those of a run that did not begin.
         return Self.start(of: lock).hasPrefix("pid ") || hasConfiguration && DurableFolder.isFile(journal)
             || Self.start(of: configuration).contains("\n  windowSteps: ")
             || !hasConfiguration && Self.start(of: budget).contains("\"secondsPerStudentUpdate\"")

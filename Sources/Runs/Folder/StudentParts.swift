@@ -34,7 +34,7 @@ package struct StudentParts: Sendable {
 
     private static func key(_ name: String) -> String { "part.\(name).sha256" }
 
-    /// Throws a `CommandFailure` unless the parts are those that a checkpoint has recorded. Versions up to f0eca60 recorded none.
+    /// Throws a `CommandFailure` unless the parts are those that a checkpoint has recorded.
     package func check(against checkpoint: Checkpoint) throws {
         for (name, hash) in hashes.sorted(by: <) where checkpoint.manifest.metadata[Self.key(name)] ?? hash != hash {
             throw failure(of: layout.path + "/" + name)

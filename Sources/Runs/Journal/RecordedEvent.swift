@@ -1,4 +1,5 @@
 package import DMDCoordination
+import DMDMigrations
 import Foundation
 
 /// An event of a run, from the journal.
@@ -35,14 +36,9 @@ extension RunEvent {
     ///
     /// An older version may have written fewer values. Then a number is 0, a text empty, and an optional value nil.
     init?(kind: String, detail: [String: String]) {
+        let detail = StoredRecords.detail(ofEvent: kind, detail)
         guard let event = try? RunEvent(from: ColumnDecoder(kind: kind, detail: detail)) else { return nil }
         self = event
-        // Up to 07f00f7, only the message told that a stop had not saved.
-        if case .runEnded(let status, let message, nil) = self,
-            message.hasPrefix("stopped, but the last save failed: ")
-        {
-            self = .runEnded(status: status, message: message, lostState: true)
-        }
     }
 
     /// The row for the event. Empty texts are left out.

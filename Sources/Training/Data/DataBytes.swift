@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDDatasets
 import DMDRuns
 
@@ -23,9 +24,7 @@ extension DataKind {
 }
 
 extension RunConfiguration {
-    /// False for runs of versions up to 0e29875, which keep the sizes of their samples and files however large an example is.
-    package var boundsDataInMemory: Bool { run.defaults > 5 }
 
     /// The most examples of `width` numbers that a rank reads at once for statistics: 600 MB in float64, but at least 16.
-    package func mostSampledExamples(width: Int) -> Int { boundsDataInMemory ? max(16, 75_000_000 / width) : .max }
+    package func mostSampledExamples(width: Int) -> Int { max(16, 75_000_000 / width) }
 }

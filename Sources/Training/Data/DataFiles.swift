@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
@@ -111,7 +112,7 @@ extension RunConfiguration {
             } else if key == "data.source" || key.hasPrefix(Self.conditions),
                 FileManager.default.fileExists(atPath: layout.latents)
             {
-                // The run has no record, because an earlier version began it. Its prepared data have hashes of the captions and
+                // The run has no record of them. Its prepared data have hashes of the captions and
                 // classes, or of the transform of the arrays, which the stage `prepare` compares.
                 unchanged.insert(key)
             }

@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDCoordination
 package import DMDDatasets
 import DMDDiffusion
@@ -58,11 +59,6 @@ package struct UnpreparedData: ErrorWithExitStatus {
 }
 
 extension RunConfiguration {
-    /// That of `data.autoencoder`, or the curve of `network.shades`; nil if the networks learn the pictures themselves.
-    package func loadAutoencoder() throws -> (any Autoencoder)? {
-        data.autoencoder.isEmpty ? network.learntShades : try openAutoencoder(data.autoencoder)
-    }
-
     /// What turns latents into pictures for `distil.features`. Nil without latents, or if their autoencoder is a large one.
     package func loadFeatureDecoder() throws -> TinyAutoencoder? {
         data.autoencoder.isEmpty

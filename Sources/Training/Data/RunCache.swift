@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDatasets
 import DMDFiles
 import DMDRuns

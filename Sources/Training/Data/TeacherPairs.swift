@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDatasets
 package import DMDDiffusion
 import DMDModels

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 package import DMDDiffusion
 package import DMDEvaluation
@@ -41,7 +42,6 @@ package final class EvaluationStage {
     package let examples: TrainingImages
     /// Nil if the run has trained no classifier.
     package let pictureMeasures: PictureMeasures?
-    private let configurationYAML: String
     package let samples: SampleWriter
     package let ranks: SharedWork
 
@@ -61,7 +61,7 @@ package final class EvaluationStage {
         (self.generators, self.examples, self.pictureMeasures, self.ranks) = (
             generators, examples, pictureMeasures, ranks
         )
-        (samples, configuration, configurationYAML) = (SampleWriter(kind: job.kind), job.kind.configuration, job.yaml)
+        (samples, configuration) = (SampleWriter(kind: job.kind), job.kind.configuration)
         (self.control, self.place) = (control, place)
     }
 
@@ -226,7 +226,7 @@ package final class EvaluationStage {
         let journal = try Journal.reading(path: folder.journal)
         var contents = ReportContents(
             title: "\(configuration.run.name): DMD2 distillation", runName: configuration.run.name,
-            configuration: configurationYAML)
+            configuration: configuration.yaml)
         contents.result = result
         contents.stages = StageTimes.seconds(try journal.runEvents()).map { ($0.stage, $0.seconds) }
         contents.curves = try ReportCurves.curves(journal)

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDEvaluation

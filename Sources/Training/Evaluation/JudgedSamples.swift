@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDDatasets
 package import DMDDiffusion
 package import DMDEvaluation

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDatasets
 package import DMDEvaluation
 import DMDModels
@@ -27,12 +28,12 @@ package final class PictureMeasures {
     /// The classifier has learnt all of the `data` but the `heldOut` pictures.
     init(
         _ classifier: ImageClassifier, _ weights: NetworkWeights, data: TrainingImages, heldOut: [Int],
-        ranks: SharedWork
+        _ kind: any DataKind, ranks: SharedWork
     ) throws {
         (self.classifier, self.weights) = (classifier, weights)
         (self.data, self.heldOut, self.ranks) = (data, heldOut, ranks)
         dinov2 = try Self.dinov2(ranks.configuration)
-        autoencoder = dinov2 == nil ? nil : try ranks.configuration.loadAutoencoder()
+        autoencoder = dinov2 == nil ? nil : try kind.autoencoder()
     }
 
     /// The numbers by which ``describe(_:)`` describes a sample.

@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDEvaluation
 import DMDFiles
 import DMDRuns
@@ -19,7 +20,7 @@ struct ProgressPage {
         guard let curves = try? ReportCurves.curves(Journal.reading(path: folder.journal)) else { return }
         var contents = ReportContents(
             title: "\(run.name): \(isLast ? "stopped" : "training") at step \(step) of \(stage)", runName: run.name,
-            configuration: job.yaml)
+            configuration: job.kind.configuration.yaml)
         contents.curves = curves
         contents.privacyNote = "These are the curves so far. Samples and the verdict follow when the run has ended."
         try? AtomicFile.write(Report.html(contents), to: folder.report)

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDDiffusion
 import DMDModels
 import DMDRuns

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDDiffusion
 import DMDEvaluation
 package import DMDFiles

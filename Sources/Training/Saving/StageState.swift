@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 package import DMDFiles
 import DMDTensors
 import Foundation
@@ -92,8 +93,13 @@ package struct StageState {
     func load(_ found: ReadableCheckpoint, _ communicator: any Communicator) throws {
         let (checkpoint, folder, readers) = found
         let vectors = networks.flatMap { $0.vectors(weights: $0.optimizer.computed) }
-        let tensors = vectors.flatMap { vector in vector.tensors(vector.layout.entries.indices).map { ($0, vector) } }
-        try checkpoint.checkFits(tensors.map(\.0))
+        var tensors = vectors.flatMap { vector in vector.tensors(vector.layout.entries.indices).map { ($0, vector) } }
+        // No sample depends on a discriminator, and it learns quickly. So one whose layers have changed begins anew.
+        func isOfHead(_ name: String) -> Bool { name.starts(with: /critic\.(moment\d\.)?head\./) }
+        if tensors.contains(where: { checkpoint.manifest.tensors[$0.0.name]?.shape != $0.0.shape }) {
+            tensors.removeAll { isOfHead($0.0.name) }
+        }
+        try checkpoint.checkFits(tensors.map(\.0), isSpare: isOfHead)
         var files: [String: SafetensorsFile] = [:]
         for (name, reader) in readers where reader == communicator.rank {
             files[name] = try SafetensorsFile(path: folder + "/" + name)
@@ -267,28 +273,6 @@ struct FileReaders {
     }
 
     private var rejected: Set<String> = []
-}
-
-/// One of the sets of weights that a run keeps for a network.
-package enum ExportedValues: Sendable, Equatable {
-    /// What the optimiser changes.
-    case raw
-    /// Its moving average.
-    case average
-    /// The average that was nearest to held-out data.
-    case best
-    /// Another moving average, of `distil.emaFurtherDecays`.
-    case furtherAverage(decay: Double)
-
-    /// `raw`, `average`, `average-0.999`.
-    package var name: String {
-        switch self {
-        case .raw: "raw"
-        case .best: "best"
-        case .average: "average"
-        case .furtherAverage(let decay): "average-\(decay)"
-        }
-    }
 }
 
 extension Checkpoint {

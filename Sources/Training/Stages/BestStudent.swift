@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDModels

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 package import DMDCoordination
 import DMDDiffusion
 package import DMDEvaluation

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 package import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion

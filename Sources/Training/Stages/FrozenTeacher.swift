@@ -1,3 +1,4 @@
+package import DMDConfiguration
 package import DMDCoordination
 package import DMDDiffusion
 import DMDFiles

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -122,8 +123,4 @@ extension RunConfiguration {
             throw .other(path: teacher.weights, sha256: sha256, wanted: teacher.weightsSHA256)
         }
     }
-}
-
-extension TeacherConfiguration {
-    package var isONNX: Bool { weights.lowercased().hasSuffix(".onnx") }
 }

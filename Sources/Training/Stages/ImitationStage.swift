@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDCoordination
 import DMDDiffusion
 import DMDFiles

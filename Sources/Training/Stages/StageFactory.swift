@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion

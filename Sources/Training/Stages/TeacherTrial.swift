@@ -1,3 +1,4 @@
+import DMDConfiguration
 package import DMDDatasets
 package import DMDDiffusion
 import DMDFiles

@@ -1,4 +1,5 @@
 package import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles

@@ -1,4 +1,5 @@
 package import DMDCommunication
+package import DMDConfiguration
 package import DMDCoordination
 import DMDKernels
 import DMDRuns
@@ -169,7 +170,7 @@ package final class StageSteps {
 extension RunConfiguration {
     /// True if each rank holds and updates only a part of each optimiser. Otherwise all get the whole gradient: an all-reduce
     /// delivers it anyway, and a device holds whole vectors.
-    package var sharesOptimizers: Bool { launch.reduction == .stable && launch.deviceChoice.isOwnKernels }
+    package var sharesOptimizers: Bool { launch.reduction == .stable && launch.usesOwnKernels }
 
     /// What a rank is to its optimisers.
     package func owner(rank: Int, of rankCount: Int) -> Owner? {

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 package import DMDCoordination
 import DMDFiles
 import DMDRuns
@@ -125,8 +126,6 @@ extension Worker {
         for (name, value) in figures { metadata[name] = String(value) }
         metadata[Version.metadataKey] = Version.current
         metadata["seed"] = String(configuration.run.seed)
-        metadata["configuration.sha256"] = Array(job.canonicalText.utf8)
-            .withUnsafeBytes { SHA256Hasher.hash(of: $0) }
         return metadata
     }
 }

@@ -122,10 +122,6 @@ extension Worker {
     /// Throws: `BatchFilesError` if there are pairs of another teacher.
     func preparePairs(_ source: PairSource) throws -> TeacherPairs {
         if let lead, !source.files.areComplete {
-            // The first version began them at the student's noise level, which leads the teacher to images unlike the data.
-            if try source.files.removeFiles(where: { $0["sigma"] != nil }) > 0 {
-                try lead.notice("an earlier version made the pairs from too little noise; making them again")
-            }
             // Before the student has learnt from them, the settings may change.
             if !folder.hasSaved(.distil), try source.files.removeFiles(where: source.identity.hasOtherSettings) > 0 {
                 try lead.notice("the settings of the pairs have changed; making them again")

@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDFiles
 import DMDRuns
 import Foundation

@@ -1,4 +1,5 @@
 package import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDEvaluation
@@ -179,7 +180,7 @@ package final class Worker {
         let (training, heldOut) = images.splitForClassifier(seed: seed)
         let stage = factory.classifier(training)
         return try complete(stage).map {
-            try PictureMeasures(stage.classifier, $0, data: images, heldOut: heldOut, ranks: sharedWork)
+            try PictureMeasures(stage.classifier, $0, data: images, heldOut: heldOut, kind, ranks: sharedWork)
         }
     }
 

@@ -15,20 +15,17 @@ extension ArrayTransform {
     ///
     /// ``Kind/table`` takes the `layout`, or else finds one in the sample. Its rows may have gaps.
     ///
-    /// With `isEarlier`, it is the transform that versions up to 4662535 have learnt, to the bit. It knows neither the nature of
-    /// a column nor the order of axes.
-    ///
     /// Throws: `ArrayFault` if the values cannot be scaled in this way, with the number of an example in the sample.
     package init(
         _ kind: Kind, sizes: [Int], fields: Fields, detector: Detector? = nil, sample: [Row], count: Int? = nil,
-        whitening strength: Double = 0, layout: TableLayout? = nil, isEarlier: Bool = false,
+        whitening strength: Double = 0, layout: TableLayout? = nil,
         all: ((_ needsValues: Bool, _ visit: (Row) -> Void) throws -> Void)? = nil
     ) throws {
         precondition(detector != nil || !kind.dividesEnergy, "ArrayTransform: \(kind) without a detector")
-        let places = isEarlier ? nil : try detector?.places(inExamplesOf: sizes)
+        let places = try detector?.places(inExamplesOf: sizes)
         func ordered(_ example: [Double]) -> [Double] { places?.map { example[$0] } ?? example }
         (self.sizes, conditionWidths, self.fields, cellPlaces) = (
-            sizes, fields.conditions.map(\.width), isEarlier ? nil : fields, places
+            sizes, fields.conditions.map(\.width), fields, places
         )
         let layout = kind == .table ? layout ?? TableLayout(fields, rows: sample) : nil
         var ranges = ConditionRanges()
@@ -40,7 +37,7 @@ extension ArrayTransform {
         }
         /// It needs the survey.
         func learnConditions() -> (columns: [ConditionColumn], areLogarithms: [Bool], rows: [[Float]]) {
-            let channels = isEarlier ? [] : ranges.all.joinedInChannels(ofArrays: fields.conditions.map(\.sizes))
+            let channels = ranges.all.joinedInChannels(ofArrays: fields.conditions.map(\.sizes))
             let columns = fields.conditions.columns.enumerated().map { place, column in
                 let own = sample.map { $0.conditions[place] }
                 if let order = layout?.conditionOrders?[place] { return ConditionColumn(places: order) }
@@ -49,12 +46,10 @@ extension ArrayTransform {
                         of: column.field, range: ranges.all[place].coarse, channel: channels[place].coarse,
                         sample: own.sorted().hidingSingleRows(fewestRows: fewestRows))
                 }
-                return isEarlier
-                    ? ConditionColumn(range: (own.min() ?? 0)...(own.max() ?? 0))
-                    : place == 0 && kind.dividesEnergy
-                        ? ConditionColumn(range: ranges.all[0])
-                        : ConditionColumn(
-                            of: column.field, range: ranges.all[place], channel: channels[place], sample: own)
+                return place == 0 && kind.dividesEnergy
+                    ? ConditionColumn(range: ranges.all[0])
+                    : ConditionColumn(
+                        of: column.field, range: ranges.all[place], channel: channels[place], sample: own)
             }
             let narrowed = sample.map { Self.narrowed($0.conditions, columns) }
             let areLogarithms = zip(columns, columns.map(\.width).consecutiveRanges).flatMap { column, places in
@@ -68,9 +63,9 @@ extension ArrayTransform {
         if let detector, kind.dividesEnergy {
             for (number, row) in sample.enumerated() { try Self.checkEnergies(row, number: number) }
             try survey(needsValues: false) { _ in }
-            (threshold, negligible) = try Self.cellLimits(of: sample, isEarlier: isEarlier)
+            (threshold, negligible) = try Self.cellLimits(of: sample)
             let cells = sample.map { [negligible] in
-                Self.cells(ordered($0.values), negligible: negligible ?? .leastNonzeroMagnitude)
+                Self.cells(ordered($0.values), negligible: negligible)
             }
             (scaling, values, energyDependence) = Self.division(
                 kind, of: cells, energies: sample.map { Float($0.conditions[0]) }, conditions: learnConditions().rows,
@@ -80,25 +75,6 @@ extension ArrayTransform {
                 layout, fields: fields.values, sample: sample, count: count ?? sample.count, whitening: strength
             ) { try survey(needsValues: true, visit: $0) }
             (scaling, values) = (.table(coding), Spread(width: coding.layout.width))
-        } else if isEarlier {
-            let examples = sample.map { $0.values.map { Float($0) } }
-            if let number = examples.firstIndex(where: { !$0.allSatisfy(\.isFinite) }) {
-                throw ArrayFault(.beyondFloat32, example: number)
-            }
-            let (positive, negative) = (
-                examples.joined().filter { $0 > 0 }.sorted(), examples.firstIndex { $0.contains { $0 < 0 } }
-            )
-            var (scaling, scaled) = (Scaling.linear, examples)
-            if kind == .log {
-                guard negative == nil, !positive.isEmpty else {
-                    throw ArrayFault(negative == nil ? .nonePositive : .negative, example: negative)
-                }
-                let mean = positive.reduce(0) { $0 + Double($1) } / Double(positive.count)
-                let floor = Float(max(mean * 1e-9, min(mean / 1000, Double(positive[positive.count / 100]))))
-                (scaling, scaled) = (.logarithm(floor: floor), examples.map { $0.map { log(1 + $0 / floor) } })
-            }
-            (self.scaling, values) = (scaling, Spread(scaled))
-            threshold = negative == nil ? positive.first.map { $0 / 2 } : nil
         } else {
             let shape = ExampleShape(arraySizes: sizes)
             let isRow = fields.values.count > 1 && sizes.count == 1 || shape.gridSizes.isEmpty
@@ -119,9 +95,7 @@ extension ArrayTransform {
             }
         }
         let learnt = learnConditions()
-        (conditionColumns, areLogarithms, conditions) = (
-            isEarlier ? nil : learnt.columns, learnt.areLogarithms, Spread(learnt.rows)
-        )
+        (conditionColumns, areLogarithms, conditions) = (learnt.columns, learnt.areLogarithms, Spread(learnt.rows))
     }
 
     /// That of ``Kind/unchanged``. `ranges` are those of the numbers of all conditions, which the network reads as `arrays`.

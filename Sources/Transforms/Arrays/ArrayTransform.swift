@@ -6,7 +6,7 @@ package import Foundation
 /// Turns the numbers of a data set into those that a network learns well, and back.
 ///
 /// It is stored with the weights, so that a student returns what the data set has: energies, and not standard
-/// deviations. The optional properties are missing in the files of versions up to 4662535.
+/// deviations.  A stored one may lack its ``fields`` and ``conditionColumns``.
 package struct ArrayTransform: Sendable, Equatable, Codable {
     /// How the values become numbers of the same mean and deviation.
     package enum Scaling: Sendable, Equatable, Codable {
@@ -66,7 +66,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     var conditions: Spread
     /// It reads the conditions in the units of the data. Our own networks have 0 in the entries that are not drawn.
     package private(set) var mask: EntryMask?
-    /// True if the mask's known values are 0 in the entries that are drawn. Versions up to f0eca60 asked for it, and did not look.
+    /// True if the mask's known values are 0 in the entries that are drawn.  Nil if nobody has looked.
     private var hasEmptyHoles: Bool?
 
     /// Logarithms are at most this large. Only an untrained network goes further, and exponentials would overflow.
@@ -174,7 +174,7 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
         }
     }
 
-    /// The same transform with what the files of earlier versions lack: the names, and the ranges of the conditions.
+    /// The same transform with these names and ranges of the conditions, unless it has its own.
     package func completed(fields: Fields, conditionRanges: [ClosedRange<Double>]) -> Self {
         var transform = self
         transform.fields = self.fields ?? fields

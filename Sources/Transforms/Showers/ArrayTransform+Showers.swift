@@ -39,15 +39,15 @@ extension ArrayTransform {
     }
 
     /// The ``threshold`` and what is ``negligible``. Throws: if all cells are empty.
-    static func cellLimits(of sample: [Row], isEarlier: Bool) throws(ArrayFault) -> (Float?, Float?) {
+    static func cellLimits(of sample: [Row]) throws(ArrayFault) -> (Float?, Float?) {
         let positive = sample.lazy.flatMap(\.values).filter { $0 > 0 }
         let (sum, hits) = positive.reduce((0.0, 0.0)) { ($0.0 + $1, $0.1 + 1) }
         let limit =
-            isEarlier ? .leastNonzeroMagnitude : max(.leastNormalMagnitude, Float(negligibleShare * sum / max(1, hits)))
+            max(.leastNormalMagnitude, Float(negligibleShare * sum / max(1, hits)))
         guard let least = positive.map({ Float($0) }).filter({ $0 >= limit }).min() else {
             throw ArrayFault(.nonePositive)
         }
-        return (least / 2, isEarlier ? nil : limit)
+        return (least / 2, limit)
     }
 
     /// Learns how showers divide their energies. Their negligible cells are 0, and their `conditions` are scaled.

@@ -10,7 +10,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
         case determined(column: Int, key: Int, values: Packed<Double>, starts: Packed<Double>? = nil)
         case moment(TimeRule)
         case limit(LimitRule)
-        /// Only the runs and students of f0eca60 have these two.
+        /// Only stored runs and students have these two.
         case time(EarlierTimeRule), atMost(column: Int, limit: Int, LimitRule.Ladder)
 
         /// Those that it reads or sets.
@@ -33,7 +33,7 @@ struct ColumnRules: Sendable, Equatable, Codable {
     static let free = -gap
 
     let columnCount: Int
-    /// Nil in the files of f0eca60, whose rules read no conditions.
+    /// Nil if the rules read no conditions.
     let conditionCount: Int?
     /// Each reads only columns that those before it have completed.
     var all: [Rule] = []

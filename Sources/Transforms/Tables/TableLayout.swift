@@ -41,7 +41,7 @@ package struct TableLayout: Sendable, Equatable, Codable {
     package private(set) var classShares: [[Float]] = []
     /// For each quantity.
     private(set) var exclusions: [[Exclusion]] = []
-    /// Fewer rows must not show their value; nil in the files of f0eca60.
+    /// Fewer rows must not show their value; nil if any may.
     let fewestRows: Int?
     /// For each condition with very many classes, their places in an order in which similar ones are neighbours.
     private(set) var conditionOrders: [Int: Packed<Double>]?

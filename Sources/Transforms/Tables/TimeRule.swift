@@ -67,7 +67,7 @@ struct TimeRule: Sendable, Equatable, Codable {
     }
 }
 
-/// The ``TimeRule`` of the runs and students of f0eca60. It counts seconds, and knows no calendar.
+/// A ``TimeRule`` that counts seconds, and knows no calendar. Only stored runs and students have it.
 struct EarlierTimeRule: Sendable, Equatable, Codable {
     let column: Int, stepSeconds: Double, range: ClosedRange<Double>
     let start: Int?, clock: Int?

@@ -1,3 +1,4 @@
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 package import DMDForecasts
@@ -5,7 +6,7 @@ import DMDKernels
 import DMDModels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// A measurement as one JSON object. The names are those of the PyTorch benchmark that we compare with. Its options
 /// that we do not have are false.

@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -6,7 +7,7 @@ import DMDForecasts
 package import DMDKernels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 import Foundation
 
 /// The method for each convolution of a run, chosen by measurement: the content of `kernels.json`. The bits of the weights depend
@@ -80,7 +81,7 @@ package struct KernelChoices: Codable, Equatable, Sendable {
     static func apply(_ configuration: RunConfiguration, _ communicator: any Communicator, _ control: any ControlLink)
         throws
     {
-        guard configuration.launch.measuresKernels, configuration.launch.deviceChoice.isOwnKernels else { return }
+        guard configuration.launch.measuresKernels, configuration.launch.usesOwnKernels else { return }
         let path = RunFolderLayout(configuration.run.folder).kernels
         var bytes: [UInt8] = []
         if let lead = control.lead {

@@ -1,6 +1,7 @@
 import DMDDiffusion
 import DMDForecasts
 package import DMDKernels
+package import DMDPipelines
 package import DMDPublished
 import DMDTensors
 import Glibc

@@ -1,10 +1,11 @@
+package import DMDConfiguration
 import DMDDiffusion
 import DMDForecasts
 import DMDKernels
 import DMDModels
 import DMDRuns
 import DMDTensors
-package import DMDTraining
+import DMDTraining
 
 /// Times complete samplers: the student, and the teacher with two numbers of network calls.
 package struct SamplingBenchmark {

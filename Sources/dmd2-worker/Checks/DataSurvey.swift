@@ -1,7 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 package import DMDDatasets
 package import DMDFiles
 import DMDModels
+import DMDPictures
 import DMDTraining
 
 /// What a file or folder holds, for people who want to train on it.

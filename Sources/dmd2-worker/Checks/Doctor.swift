@@ -1,8 +1,9 @@
-import DMDApplications
+package import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTensors

@@ -1,11 +1,12 @@
-import DMDApplications
 import DMDCommunication
+package import DMDConfiguration
 package import DMDCoordination
 import DMDDiffusion
+import DMDJobs
 import DMDModels
 import DMDRules
 import DMDRuns
-package import DMDTraining
+import DMDTraining
 import Glibc
 
 /// Finds the GAN weight at which the GAN's gradient at the student's images has a given share of the matching gradient.

@@ -1,4 +1,5 @@
 import DMDCommunication
+package import DMDConfiguration
 import DMDCoordination
 import DMDDevices
 import DMDFiles

@@ -1,7 +1,9 @@
 import ArgumentParser
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDLibrary
 import DMDRuns
 import DMDShowers

@@ -1,10 +1,12 @@
 import ArgumentParser
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
 import DMDKernels
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTraining
@@ -204,7 +206,7 @@ struct KernelsBenchCommand: ParsableCommand {
 
     func run() throws {
         let configuration = try subject.configuration()
-        guard configuration.launch.deviceChoice.isOwnKernels else {
+        guard configuration.launch.usesOwnKernels else {
             throw CommandFailure(
                 .usage, "this times the kernels for CPUs: leave launch.device out, or use dmd2 bench step")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDConfiguration
 import DMDFiles
 import DMDKernels
 import DMDRuns

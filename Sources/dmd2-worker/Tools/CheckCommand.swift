@@ -1,8 +1,10 @@
 import ArgumentParser
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDForecasts
+import DMDJobs
+import DMDMigrations
 import DMDRuns
 import DMDTraining
 import Foundation
@@ -42,7 +44,7 @@ struct CheckCommand: ParsableCommand {
             notices: lengths.notices + (try configuration.checkConvention(fresh: fresh)),
             outgrown: lengths.outgrown, readers: configuration.readers, folderRevision: revision)
         // A rank on a device has that for itself, and recut batches leave no rank waiting.
-        if configuration.launch.deviceChoice.isOwnKernels, !configuration.launch.recuts {
+        if configuration.launch.usesOwnKernels, !configuration.launch.recuts {
             var recorded = configuration
             if !fresh { _ = try BatchCuts(&recorded, SelfCommunicator()) }
             check.microbatches = recorded[cutOf: .distil].microbatches

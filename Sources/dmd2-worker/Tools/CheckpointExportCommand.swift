@@ -1,12 +1,16 @@
 import ArgumentParser
-import DMDApplications
 import DMDArrays
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDKernels
 import DMDLibrary
 import DMDModels
+import DMDPictures
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTraining
@@ -233,7 +237,7 @@ struct CheckpointExportCommand: ParsableCommand {
             return written
         }
         if let example { try ExportExample(export.model(configuration), seed: seed).write(to: example) }
-        guard configuration.distil.loraRank > 0, let names = configuration.teacher.model?.pipeline.adapterNames else {
+        guard configuration.distil.loraRank > 0, let names = configuration.teacher.folder?.pipeline.adapterNames else {
             return (try export.write(to: output, inHalfPrecision: half), export.tensors.count)
         }
         return try export.writeAdapters(to: output, alpha: alpha, names: names, inHalfPrecision: half)

@@ -1,5 +1,5 @@
 import ArgumentParser
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -34,7 +34,7 @@ struct ChooseCommand: ParsableCommand {
         let minutes: Double
         let studentUpdates: Int
         let secondsPerStudentUpdate: Double
-        /// The keys that the user has set, and the times. Versions up to 0e29875 wrote neither.
+        /// The keys that the user has set, and the times.
         let givenKeys: [String]?, expected: PaceWatch.Expectation?
     }
 

@@ -1,7 +1,8 @@
 import ArgumentParser
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
+import DMDExport
 import DMDFiles
 import DMDRuns
 import DMDTraining

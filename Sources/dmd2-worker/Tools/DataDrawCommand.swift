@@ -1,9 +1,11 @@
 import ArgumentParser
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDRecipe
 import DMDRuns
 import DMDTraining

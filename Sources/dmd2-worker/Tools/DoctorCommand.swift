@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDConfiguration
 import DMDCoordination
 import DMDKernels
 import DMDRuns

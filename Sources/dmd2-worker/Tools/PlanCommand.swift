@@ -1,9 +1,10 @@
 import ArgumentParser
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDKernels
 import DMDRuns
 import DMDTraining
@@ -70,7 +71,7 @@ struct PlanCommand: ParsableCommand {
         // Measurements of another machine are about its processor, not about this one.
         let configuration = rates == nil && cluster.tflops == nil ? wanted.onThisProcessor : wanted
         let machineBytes = memoryGiB.map { Int($0 * Double(1 << 30)) } ?? wanted.launch.memoryBytes
-        if !wanted.launch.deviceChoice.isOwnKernels {
+        if !wanted.launch.usesOwnKernels {
             StandardError.write(line: "compiling the networks, which takes minutes")
             let dataBytes = try? configuration.kind.dataBytes(of: configuration.kind.open())
             guard let forecast = try DeviceForecast(wanted, dataBytes: dataBytes ?? DataBytes()) else { return }

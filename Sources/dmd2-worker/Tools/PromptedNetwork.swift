@@ -1,9 +1,11 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDExport
 import DMDFiles
 import DMDLibrary
 import DMDModels
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTraining

@@ -1,7 +1,9 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDRuns
 import DMDTraining
 import Foundation

@@ -1,12 +1,16 @@
 import ArgumentParser
-import DMDApplications
 import DMDArrays
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
+import DMDExport
 import DMDFiles
+import DMDJobs
 import DMDKernels
 import DMDLibrary
 import DMDModels
+import DMDPictures
+import DMDPipelines
 import DMDPublished
 import DMDRuns
 import DMDTraining
@@ -350,7 +354,7 @@ struct SampleCommand: ParsableCommand {
         let configuration = try folder.configuration()
         if let output { try configuration.checkIsNoInput(output) }
         folder.layout.readers(at: output ?? ".").limitNewFiles()
-        guard let teacher = configuration.teacher.model else { return nil }
+        guard let teacher = configuration.teacher.folder else { return nil }
         if prompts.teacher {
             if choosesWeights {
                 throw CommandFailure(.usage, "--step, --raw and --average do not go with --teacher; leave them out")

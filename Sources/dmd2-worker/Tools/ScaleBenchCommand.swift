@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
@@ -40,7 +41,7 @@ struct ScaleBenchCommand: ParsableCommand {
 
     func run() throws {
         let wanted = try subject.configuration()
-        guard wanted.launch.deviceChoice.isOwnKernels else {
+        guard wanted.launch.usesOwnKernels else {
             throw CommandFailure(.usage, "this simulates machines with CPUs: leave launch.device out")
         }
         var configuration = cluster.tflops == nil ? wanted.onThisProcessor : wanted

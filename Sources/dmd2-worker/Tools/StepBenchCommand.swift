@@ -1,5 +1,6 @@
 import ArgumentParser
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDForecasts

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DMDConfiguration
 package import DMDCoordination
 package import DMDLibrary
 import DMDRuns

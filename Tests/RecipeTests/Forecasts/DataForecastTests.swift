@@ -1,6 +1,7 @@
-import DMDApplications
+import DMDConfiguration
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTraining

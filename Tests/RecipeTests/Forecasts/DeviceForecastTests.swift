@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDDevices
 import DMDDiffusion
 import DMDForecasts

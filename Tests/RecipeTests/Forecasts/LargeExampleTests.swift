@@ -1,6 +1,7 @@
-import DMDApplications
+import DMDConfiguration
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDRecipe
 import DMDRuns
 import DMDTestSupport
@@ -10,7 +11,7 @@ import Foundation
 import Testing
 
 struct LargeExampleTests {
-    @Test("Two maps of 721 x 1440 are prepared with under 2 GB; a run of an earlier version keeps its sample of 8 GB")
+    @Test("Two maps of 721 x 1440 are prepared with under 2 GB")
     func forecast() throws {
         let files = TemporaryRun()
         let path = files.folder + "/wind.npy"
@@ -20,12 +21,9 @@ struct LargeExampleTests {
             toLength: 117, withPad: " ", startingAt: 0)
         try AtomicFile.write([0x93] + Array("NUMPY\u{1}\0\u{76}\0\(header)\n".utf8), to: path)
         try #require(truncate(path, 128 + 2000 * 2 * 721 * 1440 * 4) == 0)
-        let bytes = try [DefaultsVersion.current, 5].map { version in
-            var run = try RunConfiguration.draft(
-                yaml: "run: {name: wind, defaults: \(version)}", overrides: ["data.source=\(path)"])
-            try run.readNamedFiles(continuesRun: false)
-            return TinyRun().configuration.rankBytes(dataBytes: run.kind.dataBytes(of: try run.kind.open()))
-        }
-        #expect((1_000_000_000..<2_000_000_000).contains(bytes[0]) && bytes[1] > 8_300_000_000, "\(bytes)")
+        var run = try RunConfiguration.draft(yaml: "run: {name: wind}", overrides: ["data.source=\(path)"])
+        try run.readNamedFiles(continuesRun: false)
+        let bytes = TinyRun().configuration.rankBytes(dataBytes: run.kind.dataBytes(of: try run.kind.open()))
+        #expect((1_000_000_000..<2_000_000_000).contains(bytes), "\(bytes)")
     }
 }

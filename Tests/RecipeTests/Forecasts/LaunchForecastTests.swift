@@ -1,7 +1,8 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDJobs
 import DMDKernels
 import DMDModels
 import DMDRuns

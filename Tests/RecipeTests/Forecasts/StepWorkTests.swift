@@ -1,4 +1,5 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDForecasts

@@ -1,8 +1,9 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDFiles
+import DMDJobs
 import DMDRuns
 import DMDTensors
 import DMDTrainingTestSupport

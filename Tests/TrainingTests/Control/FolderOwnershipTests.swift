@@ -1,7 +1,8 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
 import DMDFiles
+import DMDJobs
 import DMDTraining
 import DMDTrainingTestSupport
 import Foundation

@@ -1,4 +1,4 @@
-import DMDApplications
+import DMDConfiguration
 import DMDCoordination
 import DMDFiles
 import DMDRuns

@@ -1,4 +1,3 @@
-import DMDApplications
 import DMDArrays
 import DMDTraining
 import Testing

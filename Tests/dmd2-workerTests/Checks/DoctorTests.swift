@@ -1,8 +1,9 @@
-import DMDApplications
 import DMDCommunication
+import DMDConfiguration
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
+import DMDJobs
 import DMDModels
 import DMDRuns
 import DMDTraining

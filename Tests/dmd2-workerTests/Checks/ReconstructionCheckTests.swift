@@ -1,3 +1,4 @@
+import DMDConfiguration
 import DMDDatasets
 import DMDDiffusion
 import DMDFiles

@@ -1,0 +1,21 @@
+/// One of the sets of weights that a run keeps for a network.
+package enum ExportedValues: Sendable, Equatable {
+    /// What the optimiser changes.
+    case raw
+    /// Its moving average.
+    case average
+    /// The average that was nearest to held-out data.
+    case best
+    /// Another moving average, of `distil.emaFurtherDecays`.
+    case furtherAverage(decay: Double)
+
+    /// `raw`, `average`, `average-0.999`.
+    package var name: String {
+        switch self {
+        case .raw: "raw"
+        case .best: "best"
+        case .average: "average"
+        case .furtherAverage(let decay): "average-\(decay)"
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import DMDConfiguration
+import DMDDiffusion
+import DMDFiles
+import DMDModels
+import DMDPublished
+import Foundation
+
+extension RunConfiguration {
+    /// What makes a poor student, though a run can use it.
+    package var doubts: [(fact: String, advice: String)] {
+        (teacher.model?.doubts ?? [])
+            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt, startDoubt].compactMap { $0 }
+    }
+
+    private var startDoubt: (fact: String, advice: String)? {
+        let highest = network.noiseSchedule.range.upperBound
+        guard teacher.isONNX, let first = distil.studentSigmas.first, first > 1.001 * highest else { return nil }
+        return (
+            "the student starts with more noise than its teacher's schedule has",
+            "keep distil.studentSigmas at or below \(NumberText.figure(highest))"
+        )
+    }
+
+    private var laterCallDoubt: (fact: String, advice: String)? {
+        let highest = Double(network.noiseSchedule.sigma(distil.maxIndex))
+        guard distil.trainedCalls == .all, distil.earlierCallLevels == .fromNextCall,
+            let next = distil.studentSigmas.dropFirst().first, next >= highest
+        else { return nil }
+        return (
+            "the student's first call is matched at one noise level only, because distil.maxIndex, \(NumberText.figure(highest)), is below the second call's",
+            "raise distil.maxIndex, or set distil.earlierCallLevels to all"
+        )
+    }
+
+    /// A moving average starts at the untrained weights, and keeps decay^updates of them. This share spoils it.
+    private static let harmfulShare = 0.1
+    /// Shorter stages only try out a configuration.
+    private static let fewestTeacherSteps = 500, fewestStudentUpdates = 50
+
+    private var teacherAverageDoubt: (fact: String, advice: String)? {
+        let share = pow(teacher.emaDecay, Double(teacher.steps))
+        guard !teacher.isGiven, !teacher.emaRamp, teacher.steps >= Self.fewestTeacherSteps, share > Self.harmfulShare
+        else { return nil }
+        return (
+            "after \(NumberText.count(teacher.steps)) steps, the teacher's moving average is \(Int((100 * share).rounded()))% untrained weights",
+            "set teacher.emaHalfLifeImages to \(teacher.steps * teacher.batch / 10) or less"
+        )
+    }
+
+    private var studentAverageDoubt: (fact: String, advice: String)? {
+        let (updates, share) = (distil.studentUpdates, pow(distil.emaDecay, Double(distil.studentUpdates)))
+        guard evaluate.student == .average, !distil.emaRamp, updates >= Self.fewestStudentUpdates,
+            share > Self.harmfulShare
+        else {
+            return nil
+        }
+        return (
+            "after \(NumberText.count(updates)) updates, the student's moving average is \(Int((100 * share).rounded()))% undistilled weights",
+            "set distil.emaDecay to \(NumberText.share(1 - max(0.001, 7 / Double(updates)))) or less, or evaluate.student to raw"
+        )
+    }
+}

@@ -1,0 +1,39 @@
+import DMDConfiguration
+import DMDDiffusion
+package import DMDRuns
+
+/// The stages a run goes through, decided by its configuration alone.
+package struct StagePlan: Sendable, Equatable {
+    /// Their names, in order.
+    package let names: [String]
+
+    /// The stages of a run. If `last` is given, the run ends with it.
+    ///
+    /// A probe (`run.stopAfter`) trains, but evaluates nothing.
+    package init(_ kind: any DataKind, upTo last: RunStage? = nil) {
+        let configuration = kind.configuration
+        let isProbe = configuration.run.stopAfter > 0
+        let regresses = configuration.distil.regressionWeight > 0
+        let measures = !isProbe && kind.hasClassifier
+        let needsClassifier = measures || regresses && configuration.distil.regressionDistance == .features
+        var stages: [RunStage] = kind.isPrepared ? [.prepare] : []
+        if !configuration.teacher.isGiven { stages.append(.teacher) }
+        if needsClassifier { stages.append(.classifier) }
+        if regresses { stages.append(.pairs) }
+        if configuration.imitate.steps > 0 { stages.append(.imitate) }
+        stages.append(.distil)
+        if !isProbe { stages.append(.evaluate) }
+        names = stages.filter { stage in last.map { stage.isAtMost($0) } ?? true }.map(\.rawValue)
+    }
+
+    package func contains(_ stage: RunStage) -> Bool { names.contains(stage.rawValue) }
+
+    /// Throws an error about the command line if this run has no stage `last`.
+    package func checkContains(_ last: RunStage?) throws(ConfigurationError) {
+        guard let last, !contains(last) else { return }
+        let problem =
+            "this run has no stage \(last.rawValue); it has \(names.joined(separator: ", "))"
+            + (last == .pairs ? " (distil.regressionWeight is 0; set it above 0 to have pairs)" : "")
+        throw .faulty([ConfigurationFault(location: "--until", key: "", problem: problem)])
+    }
+}
