@@ -37,13 +37,10 @@ except ImportError as error:
 from convert_checkpoint import Refused
 
 
-class Kept(dict):
-    """An object of the pickle, as the dictionary of its attributes; its class is known by name only."""
+class Kept(pytorch.Kept):
+    """An object of the pickle; its class is known by name only."""
 
     class_name = ""
-
-    def __setstate__(self, state):
-        self.update(state if isinstance(state, dict) else {})
 
 
 def rebuilt(meta):
@@ -52,44 +49,24 @@ def rebuilt(meta):
         raise Refused(f"it holds a persistent {meta.get('type')}, not a class")
     kept = Kept()
     kept.class_name = meta["class_name"]
-    state = meta["state"]
-    kept.update(state if isinstance(state, dict) else {})
+    kept.__setstate__(meta["state"])
     return kept
-
-
-class NumberType:
-    """The type of a single number, in place of numpy.dtype, which could also be one of objects."""
-
-    FORMATS = {
-        "b1": "?", "i1": "b", "i2": "h", "i4": "i", "i8": "q", "u1": "B", "u2": "H", "u4": "I", "u8": "Q", "f2": "e",
-        "f4": "f", "f8": "d",
-    }
-
-    def __init__(self, code, *_):
-        if code not in self.FORMATS:
-            raise Refused(f"it holds a value of numpy's type {code}, which no network of EDM needs")
-        self.format = self.FORMATS[code]
-
-    def __setstate__(self, state):
-        # The second entry is the order of the bytes; numpy writes | for a type of one byte.
-        self.format = {">": ">"}.get(state[1], "<") + self.format
 
 
 def number(kind, data):
     """A number that EDM computed with numpy, such as `np.sqrt(0.5)` for the scale of a skip."""
-    return struct.unpack(kind.format, data)[0]
+    return kind.tensor(data, ()).array().item()
 
 
 # Of what the reader of PyTorch's files knows, only what EDM needs.
 ALLOWED = {
     name: pytorch.ALLOWED[name] for name in (
         ("torch.storage", "_load_from_bytes"), ("torch._utils", "_rebuild_tensor_v2"),
-        ("torch._utils", "_rebuild_parameter"), ("collections", "OrderedDict"), ("builtins", "set"))
+        ("torch._utils", "_rebuild_parameter"), ("collections", "OrderedDict"), ("builtins", "set"), ("numpy", "dtype"))
 } | {
     ("torch_utils.persistence", "_reconstruct_persistent_obj"): rebuilt,
     ("torch", "float32"): "float32",
     ("torch", "device"): lambda *arguments: None,
-    ("numpy", "dtype"): NumberType,
     # The module has had its second name since numpy 2.
     ("numpy.core.multiarray", "scalar"): number,
     ("numpy._core.multiarray", "scalar"): number,
@@ -124,21 +101,10 @@ class Reader(pickle.Unpickler):
         raise Refused(f"it names {module}.{name}, which no network of EDM needs")
 
 
-def tensors(module, prefix=""):
-    """The parameters and buffers of a module and those below it, under PyTorch's names."""
-    for kind in ("_parameters", "_buffers"):
-        for name, value in (module.get(kind) or {}).items():
-            if value is not None:
-                yield prefix + name, value
-    for name, child in (module.get("_modules") or {}).items():
-        if child is not None:
-            yield from tensors(child, f"{prefix}{name}.")
-
-
 def weights_of(network):
     """The weights that sampling uses, and what was left out."""
     kept, dropped = {}, []
-    for name, value in tensors(network):
+    for name, value in pytorch.weights_of(network):
         if name.endswith("resample_filter") or ".map_augment." in name:
             dropped.append(name)
         else:
