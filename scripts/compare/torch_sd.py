@@ -24,31 +24,23 @@ arguments = parser.parse_args()
 
 import torch
 from diffusers import AutoencoderKL, UNet2DConditionModel
+from real_sizes import configuration
 
 torch.set_num_threads(arguments.threads)
 torch.manual_seed(0)
 kind = getattr(torch, arguments.precision)
 torch.set_default_dtype(kind)
-SD = dict(sample_size=64, cross_attention_dim=768, attention_head_dim=8)
-XL = dict(
-    sample_size=128, cross_attention_dim=2048, attention_head_dim=(5, 10, 20), block_out_channels=(320, 640, 1280),
-    down_block_types=("DownBlock2D", "CrossAttnDownBlock2D", "CrossAttnDownBlock2D"),
-    up_block_types=("CrossAttnUpBlock2D", "CrossAttnUpBlock2D", "UpBlock2D"), transformer_layers_per_block=(1, 2, 10),
-    use_linear_projection=True, addition_embed_type="text_time", addition_time_embed_dim=256,
-    projection_class_embeddings_input_dim=2816)
 TFLOP = {"forward": 0.803, "train": 3 * 0.803, "lora": 2 * 0.803, "decode": 2.515, "sdxl": 6.761}
 
 if arguments.openvino:
     # OpenVINO rounds by itself.
     torch.set_default_dtype(torch.float32)
 if arguments.case == "decode":
-    network = AutoencoderKL(
-        block_out_channels=(128, 256, 512, 512), layers_per_block=2, latent_channels=4,
-        down_block_types=("DownEncoderBlock2D",) * 4, up_block_types=("UpDecoderBlock2D",) * 4).eval()
+    network = AutoencoderKL.from_config(configuration("sd15", "vae")).eval()
     latents = torch.randn(1, 4, 64, 64)
     call = lambda: network.decode(latents).sample
 else:
-    network = UNet2DConditionModel(**(XL if arguments.case == "sdxl" else SD)).eval()
+    network = UNet2DConditionModel.from_config(configuration("sdxl" if arguments.case == "sdxl" else "sd15", "unet")).eval()
     if arguments.case == "lora":
         from peft import LoraConfig
         network.requires_grad_(False)
