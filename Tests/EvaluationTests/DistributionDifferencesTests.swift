@@ -24,7 +24,7 @@ struct DistributionDifferencesTests {
         return rows
     }
 
-    private static func test(real: [[Float]], samples: [[Float]]) -> TwoSampleTest {
+    private static func test(real: [[Float]], samples: [[Float]], names: [String] = names) -> TwoSampleTest {
         let sets = [real, samples].map { rows in
             rows.enumerated().map {
                 EvidenceReader.Example(values: [], observables: $1, statistics: [Float($0 % 2)], group: Float($0 % 2))
@@ -78,6 +78,21 @@ struct DistributionDifferencesTests {
     func shift() {
         let found = Self.differences { row, _ in row[1] *= 1.05 }
         #expect(found.count { $0.contains { $0.hasPrefix("charge is too high") } } >= 19)
+    }
+
+    @Test(
+        "Twenty columns that are all 8% too narrow or too wide are found in each of 10 trials",
+        arguments: [(0.92, "little"), (1.08, "much")] as [(Float, String)])
+    func overallSpread(factor: Float, word: String) {
+        for seed in 0..<10 as Range<UInt64> {
+            let sets = [(100 + seed, 1), (seed, factor)].map { (seed: UInt64, factor: Float) in
+                RandomStream(seed: seed, purpose: .evaluationNoise).normal(Shape(1200, 20), step: 0, firstSample: 0)
+                    .rows
+                    .map { row in row.map { factor * $0 } }
+            }
+            let found = Self.test(real: sets[0], samples: sets[1], names: (0..<20).map { "column \($0)" }).differences()
+            #expect(found.contains("taken together, the measured quantities vary too \(word)"))
+        }
     }
 
     @Test("A missing group of values is found, and the range in which it lies is named")

@@ -32,6 +32,19 @@ struct NamedDifferences {
             })
     }
 
+    /// Finds samples that vary a little too much or too little in many observables, which neither a single one nor a judge shows.
+    ///
+    /// Formula: the z-test, at half the significance, of each example's sum of squared ranks about the median of both sets.
+    func overallSpread(butInLast skipped: Int) -> [String] {
+        guard names.count - skipped > 1 else { return [] }
+        let ranks = zip(real, samples).dropLast(skipped).map { ($0 + $1).centredRanks }
+        let sums = ranks.transposed.map { $0.dot($0) }
+        let (data, drawn) = (Array(sums[..<count]).moments, Array(sums[count...]).moments)
+        let error = hypot(data.deviation, drawn.deviation) / Double(count).squareRoot()
+        guard erfc(abs(drawn.mean - data.mean) / (2.0.squareRoot() * error)) < Self.significance / 2 else { return [] }
+        return ["taken together, the measured quantities vary too \(drawn.mean < data.mean ? "little" : "much")"]
+    }
+
     // MARK: - Rare values
 
     /// Classes, values and ranges that the samples lack. A lost class of 1% raises no AUC above 0.505.

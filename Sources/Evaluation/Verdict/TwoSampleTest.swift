@@ -80,10 +80,11 @@ package struct TwoSampleTest {
         let found = [
             ofGrid > 0 ? tests.distributions(ofLast: ofGrid) : tests.dependences(),
             tests.missingValues(butInLast: ofGrid),
-            distributions.findings(significance: 0.01),
+            tests.overallSpread(butInLast: ofGrid),
         ]
-        // A terminal shows only the first few.
+        // A terminal shows only the first few, and a gap in a distribution often repeats a missing range.
         return found.compactMap(\.first) + found.flatMap { $0.dropFirst() }
+            + distributions.findings(significance: 0.01)
     }
 
     private func input(_ part: (Evidence) -> [Float]) -> JudgeInput {
