@@ -98,7 +98,8 @@ struct CaptionTable {
         // Spreadsheets separate columns as it is usual in their country.
         for separator in ",;\t|".utf8 {
             var records = TextRecords(content, separator: separator)
-            records.knowsComments = false
+            // A run knows its captions by the hash of their bytes.
+            (records.knowsComments, records.keepsBlanks) = (false, true)
             while records.place.line <= mostTitles, (try? records.next()) == true {
                 let keys = records.cells.indices.map { records[$0].word }
                 guard let name = find(nameKeys, among: keys) else { continue }
@@ -123,8 +124,10 @@ struct CaptionTable {
             guard records.cells.dropFirst(columnCount).allSatisfy(\.isEmpty) else {
                 throw .wrongColumnCount(source: source, row: line, count: count, expected: columnCount)
             }
-            func cell(_ place: Int) -> String { place < count ? records[place].word : "" }
-            if !records.isEmpty { lines.append(Line(number: line, name: cell(name), text: cell(caption))) }
+            func cell(_ place: Int) -> String { place < count ? String(decoding: records[place], as: UTF8.self) : "" }
+            if !records.text[...].word.allSatisfy(\.isWhitespace) {
+                lines.append(Line(number: line, name: cell(name), text: cell(caption)))
+            }
         }
         return lines
     }

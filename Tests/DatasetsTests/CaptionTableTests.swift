@@ -48,6 +48,12 @@ struct CaptionTableTests {
             found == [.init(fileName: "#1.png", caption: "a, b"), .init(fileName: "2.png", caption: "a 12\" record")])
     }
 
+    @Test("A caption keeps its bytes, by which a run knows it")
+    func bytes() throws {
+        let found = try rows("file_name, text\n1.png, cafe\u{301} \n , \n", "metadata.csv")
+        #expect(found.map { $0.caption.map { Array($0.utf8) } } == [Array(" cafe\u{301} ".utf8)])
+    }
+
     @Test("A picture without a text has no caption")
     func missing() throws {
         let objects = """

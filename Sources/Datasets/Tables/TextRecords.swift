@@ -26,6 +26,8 @@ struct TextRecords {
     private(set) var hadStrayQuotation = false
     /// False if a record that begins with `#` is like any other.
     var knowsComments = true
+    /// True if the blanks around a cell belong to it.
+    var keepsBlanks = false
 
     private let content: FileContent
     private let separator: UInt8
@@ -62,7 +64,7 @@ struct TextRecords {
 
     /// Old programs end a file with Ctrl-Z, and fill it up with zeros.
     private func isBlank(_ byte: UInt8) -> Bool {
-        byte == Self.blanks || byte == UInt8(ascii: "\t") || byte == 0 || byte == 0x1A
+        !keepsBlanks && (byte == Self.blanks || byte == UInt8(ascii: "\t")) || byte == 0 || byte == 0x1A
     }
 
     /// Goes to the next record; false at the end. Throws: if a quotation does not end.
