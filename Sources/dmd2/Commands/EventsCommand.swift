@@ -15,12 +15,14 @@ struct EventsCommand: AsyncParsableCommand {
     private struct Event: Encodable {
         let time: String
         let launchNumber: Int
+        /// The name of `launchNumber` in earlier versions.
+        let generation: Int
         let kind: String
         let detail: [String: String]
 
         init(_ record: EventRecord) {
             time = record.timeUTC
-            launchNumber = record.launchNumber
+            (launchNumber, generation) = (record.launchNumber, record.launchNumber)
             kind = record.kind
             detail = record.particulars
         }
