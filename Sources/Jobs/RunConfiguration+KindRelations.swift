@@ -10,7 +10,7 @@ import Foundation
 extension RunConfiguration: RunnableConfiguration {
     /// All rules that concern several keys.
     package static var relations: [ConfigurationRelation<Self>] {
-        commonRelations + microbatchRelations + kindRelations + DataKinds.all.flatMap { $0.relations }
+        microbatchRelations + commonRelations + kindRelations + DataKinds.all.flatMap { $0.relations }
             + pictureRelations
     }
 

@@ -154,7 +154,7 @@ extension ProgramTests {
             try half.write(to: URL(filePath: sandbox.path("half.csv.gz")))
 
             let truncated = try await entry.run(sandbox, ["data.source=\(sandbox.path("half.csv.gz"))"])
-            expectRefusal(truncated, .badData, "half.csv.gz is truncated after row", in: sandbox)
+            expectRefusal(truncated, .badData, "half.csv.gz is truncated: it ends after", in: sandbox)
             let missing = try await entry.run(sandbox, ["data.source=\(sandbox.path("no.csv.gz"))"])
             expectRefusal(missing, .inputMissing, "no.csv.gz", in: sandbox)
             let other = try await entry.run(sandbox, ["data.source=\(digits.path)", "data.classes=12"])

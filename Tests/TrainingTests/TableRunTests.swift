@@ -166,6 +166,8 @@ struct TableRunTests {
         try run.write("codes.csv", lines: ["a,b"] + (0..<600).map { "\($0 % 3),\($0)" })
         try run.configure("codes.csv") { $0.data.transform = .table }
         try run.train()
+        // Without the record of the file, other rows look like the work of another reader.
+        try FileManager.default.removeItem(atPath: run.layout.dataFiles)
         try run.write("codes.csv", lines: ["a,b"] + (0..<600).map { "\($0 % 5),\($0)" })
         for (continuesRun, width) in [(true, 4), (false, 6)] {
             var configuration = run.configuration

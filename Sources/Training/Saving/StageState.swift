@@ -95,7 +95,8 @@ package struct StageState {
         let vectors = networks.flatMap { $0.vectors(weights: $0.optimizer.computed) }
         var tensors = vectors.flatMap { vector in vector.tensors(vector.layout.entries.indices).map { ($0, vector) } }
         // No sample depends on a discriminator, and it learns quickly. So one whose layers have changed begins anew.
-        func isOfHead(_ name: String) -> Bool { name.starts(with: /critic\.(moment\d\.)?head\./) }
+        let heads = Part.allCases.map { "critic.\($0.rawValue)head." }
+        func isOfHead(_ name: String) -> Bool { heads.contains(where: name.hasPrefix) }
         if tensors.contains(where: { checkpoint.manifest.tensors[$0.0.name]?.shape != $0.0.shape }) {
             tensors.removeAll { isOfHead($0.0.name) }
         }

@@ -15,7 +15,7 @@ struct EventsCommand: AsyncParsableCommand {
     private struct Event: Encodable {
         let time: String
         let launchNumber: Int
-        /// The name of `launchNumber` in earlier versions.
+        /// The same, by its name in the journal.
         let generation: Int
         let kind: String
         let detail: [String: String]
