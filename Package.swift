@@ -106,7 +106,7 @@ let package = Package(
             plainSettings + [optimisedInDebug]),
         module("Migrations", ["DMDFiles"], plainSettings + [optimisedForSize]),
         module("Tensors", ["DMDKernels", "DMDDevices", "CDMDMalloc"], hotSettings),
-        module("Datasets", ["DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB"]),
+        module("Datasets", ["DMDFiles", "CDMDDigits", "CDMDZlib", "CDMDZip", "CDMDHDF5", "CDMDLMDB"], hotSettings),
         module(
             "Runs",
             [
@@ -215,7 +215,7 @@ let package = Package(
                 "DMDTraining",
             ], settings + [optimisedForSize]),
         module(
-            "Recipe",
+            "Tuning",
             [
                 "DMDArrays", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion", "DMDFiles",
                 "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDPictures", "DMDPipelines", "DMDPublished",
@@ -231,7 +231,7 @@ let package = Package(
             [
                 "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDevices",
                 "DMDDiffusion", "DMDExport", "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDLibrary",
-                "DMDMigrations", "DMDModels", "DMDPages", "DMDPictures", "DMDPipelines", "DMDPublished", "DMDRecipe",
+                "DMDMigrations", "DMDModels", "DMDPages", "DMDPictures", "DMDPipelines", "DMDPublished", "DMDTuning",
                 "DMDRules", "DMDRuns", "DMDShowers", "DMDTensors", "DMDTraining", "DMDTransforms", argumentParser,
                 logging, subprocess, systemPackage,
             ], settings),
@@ -287,10 +287,10 @@ let package = Package(
             ]),
         tests("Showers", ["DMDEvaluation", "DMDTensors", "DMDShowers", "DMDDatasets"]),
         tests(
-            "Recipe",
+            "Tuning",
             [
                 "DMDArrays", "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDevices", "DMDDiffusion",
-                "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDRecipe", "DMDRules", "DMDRuns",
+                "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDModels", "DMDTuning", "DMDRules", "DMDRuns",
                 "DMDShowers", "DMDTensors", "DMDTestSupport", "DMDTraining", "DMDTrainingTestSupport", "DMDTransforms",
             ]),
         tests("dmd2", ["dmd2", "DMDRuns", "DMDFiles", "DMDCoordination"]),
@@ -306,7 +306,7 @@ let package = Package(
             [
                 "DMDCommunication", "DMDConfiguration", "DMDCoordination", "DMDDatasets", "DMDDiffusion",
                 "DMDEvaluation", "DMDExport", "DMDFiles", "DMDForecasts", "DMDJobs", "DMDKernels", "DMDLibrary",
-                "DMDModels", "DMDPipelines", "DMDPublished", "DMDRecipe", "DMDRules", "DMDRuns", "DMDTensors",
+                "DMDModels", "DMDPipelines", "DMDPublished", "DMDTuning", "DMDRules", "DMDRuns", "DMDTensors",
                 "DMDTraining", "DMDTrainingTestSupport", "dmd2-worker", logging,
             ]),
         tests(

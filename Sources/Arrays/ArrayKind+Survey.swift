@@ -71,7 +71,7 @@ extension ArrayKind {
     private static func haveContrast(_ values: [Float], width: Int) -> Bool {
         guard let least = values.min(), let most = values.max(), least < most else { return false }
         let examples = Tensor(values.map { $0 - least }, Shape(values.count / width, width))
-        return ImageStatistics(examples).contrast >= (most - least) / 8
+        return SampleStatistics(examples).contrast >= (most - least) / 8
     }
 
     private static func chooseValues(_ draft: inout Draft) throws {

@@ -76,6 +76,6 @@ struct GivenSamples {
 
     /// `[N, 1, 1, numbers]`, for examples that have partners.
     func samples(for examples: [Int]) throws -> Tensor {
-        try ArrayExamples(arrays: arrays).examples(examples.compactMap { partners[$0] }).batch.images
+        try ArrayExamples(arrays: arrays).examples(examples.compactMap { partners[$0] }).batch.examples
     }
 }

@@ -73,14 +73,14 @@ package struct PreparedArrays: ExampleSource {
         return indices.indices.map { conditions(ofPieces: pieces[$0 * size..<($0 + 1) * size]) }
     }
 
-    package func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    package func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         let (size, made) = (rowWidth, transform.networkPlaces)
         let rows = try rows(indices, places: 0..<size)
         let starts = stride(from: 0, to: rows.count, by: size)
         var pixels: [Float] = []
         pixels.reserveCapacity(indices.count * made.count)
         for start in starts { pixels += rows[start + made.lowerBound..<start + made.upperBound] }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: pixels, labels: indices.map { _ in 0 },
             numbers: starts.map {
                 transform.known(
@@ -105,12 +105,12 @@ protocol OriginalArrays: ExampleSource {
 
 extension OriginalArrays {
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         let rows: [ArrayData.Row]
         do { rows = try self.rows(indices) } catch {
             throw error as? DatasetError ?? .readFailed(path: "data.source", reason: "\(error)")
         }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: rows.flatMap { $0.values.map { Float($0) } }, labels: indices.map { _ in 0 },
             numbers: rows.map { $0.conditions.map { Float($0) } }, shape: shape)
     }

@@ -27,7 +27,7 @@ extension RunConfiguration {
         evaluate.student = .raw
     }
 
-    /// What has won at equal processor time in runs of minutes. `Recipe.docc/Decisions.md` has the comparisons.
+    /// What has won at equal processor time in runs of minutes. `Tuning.docc/Decisions.md` has the comparisons.
     private mutating func useShort() {
         (teacher.optimizer, teacher.learningRate, teacher.maxGradientNorm) = (.muon, 6e-3, 1)
         (teacher.warmupSteps, teacher.decayFraction, teacher.sampler) = (50, 0.7, .multistep)

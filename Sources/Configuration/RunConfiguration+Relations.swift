@@ -43,7 +43,8 @@ extension RunConfiguration {
                     : "is for networks with a text encoder of their own; name prompts in data.source, or leave it out"
             },
             ConfigurationRelation("distil.prompts", ["distil.ganWeight", "distil.studentInput"]) {
-                $0.distil.prompts.isEmpty || !$0.distil.usesRealImages && $0.distil.studentInput == .backwardSimulation
+                $0.distil.prompts.isEmpty
+                    || !$0.distil.usesRealExamples && $0.distil.studentInput == .backwardSimulation
                     ? nil
                     : "has captions without pictures; use distil.recipe plain, distil.ganWeight 0 and no noisedData"
             },

@@ -35,11 +35,12 @@ package struct ByteImages: ExampleSource {
     package var shape: ExampleShape { ExampleShape(pictureSide: resolution, channels: channels) }
     package var count: Int { labels.count }
 
-    package func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    package func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         var pixels: [Float] = []
         pixels.reserveCapacity(indices.count * elementCount)
         for index in indices { pixels += boxMeans(try read(index)) }
-        return LabelledImages(pixels: pixels, labels: indices.map { labels[$0] }, shape: shape, classCount: classCount)
+        return LabelledExamples(
+            pixels: pixels, labels: indices.map { labels[$0] }, shape: shape, classCount: classCount)
     }
 
     private func boxMeans(_ values: [UInt8]) -> [Float] {

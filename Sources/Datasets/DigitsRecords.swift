@@ -12,7 +12,7 @@ package enum DigitsRecords {
     static var columnCount: Int { side * side + 1 }
 
     /// Returns the digits that are part of the program.
-    package static func embedded() throws(DatasetError) -> LabelledImages { try embeddedDigits.get() }
+    package static func embedded() throws(DatasetError) -> LabelledExamples { try embeddedDigits.get() }
 
     private static let embeddedDigits = Result { () throws(DatasetError) in
         var count = 0
@@ -27,7 +27,7 @@ package enum DigitsRecords {
     }
 
     /// Returns the digits in the file at `path`.
-    package static func read(path: String) throws(DatasetError) -> LabelledImages {
+    package static func read(path: String) throws(DatasetError) -> LabelledExamples {
         do {
             return try decode(DataFile.bytes(path: path), source: path)
         } catch {
@@ -37,7 +37,7 @@ package enum DigitsRecords {
     }
 
     /// Decodes the bytes of a file; `source` names it in errors. A value v becomes v / 8 - 1.
-    package static func decode(_ file: [UInt8], source: String) throws(DatasetError) -> LabelledImages {
+    package static func decode(_ file: [UInt8], source: String) throws(DatasetError) -> LabelledExamples {
         let content = FileContent(file, name: source)
         let text = try content.allBytes()
         if IDXFile.isIDX(text) { throw .labelsNotNamed(source: source) }
@@ -51,7 +51,7 @@ package enum DigitsRecords {
             labels.append(label)
         }
         guard !labels.isEmpty else { throw .empty(source: source) }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: pixels, labels: labels, shape: ExampleShape(pictureSide: side, channels: 1),
             classCount: digits.count)
     }

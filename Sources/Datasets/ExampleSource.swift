@@ -21,7 +21,7 @@ package protocol ExampleSource: Sendable {
     /// Reads the examples with the given numbers, in that order.
     ///
     /// Throws: if a file cannot be read any more, or has become shorter.
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples
 }
 
 extension ExampleSource {
@@ -38,7 +38,7 @@ extension ExampleSource {
 }
 
 /// A data set in memory: examples of one shape, each with a class.
-package struct LabelledImages: ExampleSource, Equatable {
+package struct LabelledExamples: ExampleSource, Equatable {
     /// The values of one example after the other. Those of pictures are in -1...1.
     package let pixels: [Float]
     /// The class of each image, in `0..<classCount`.
@@ -77,8 +77,8 @@ package struct LabelledImages: ExampleSource, Equatable {
     /// The values of one example.
     package func image(_ index: Int) -> ArraySlice<Float> { pixels[index * elementCount..<(index + 1) * elementCount] }
 
-    package func examples(_ indices: [Int]) -> LabelledImages {
-        LabelledImages(
+    package func examples(_ indices: [Int]) -> LabelledExamples {
+        LabelledExamples(
             pixels: indices.flatMap(image), labels: indices.map { labels[$0] }, numbers: indices.map { numbers[$0] },
             captions: indices.map { captions[$0] }, encodedCaptions: encodedCaptions?[indices], shape: shape,
             classCount: classCount)

@@ -25,8 +25,8 @@ package struct PromptList: ExampleSource {
     package var hasImages: Bool { false }
     package var count: Int { captions.count }
 
-    package func examples(_ indices: [Int]) -> LabelledImages {
-        LabelledImages(
+    package func examples(_ indices: [Int]) -> LabelledExamples {
+        LabelledExamples(
             pixels: [Float](repeating: 0, count: indices.count * elementCount), labels: indices.map { _ in 0 },
             captions: indices.map { captions[$0] }, shape: shape, classCount: classCount)
     }

@@ -102,7 +102,7 @@ package func adversarialLoss(_ logits: Tensor, _ target: AdversarialTarget, weig
 }
 
 /// How far the student's images are from the teacher's, and the derivative by the student's. Shapes: `[N, H, W, C]`.
-package typealias ImageDistance = (_ images: Tensor, _ targets: Tensor) -> LossGradient
+package typealias SampleDistance = (_ images: Tensor, _ targets: Tensor) -> LossGradient
 
 /// mean over all elements of (x - y)².
 package func meanSquaredDistance(_ images: Tensor, _ targets: Tensor) -> LossGradient {
@@ -185,7 +185,7 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradien
 ///
 /// Formula, for the error e and its differences Δe between neighbours along each of the A `axes`, with ρ(u) = √(u² + c²) - c
 /// (Charbonnier) and c a hundredth of `deviation`: (Σ ρ(e) + 4/A Σ ρ(Δe)) / count.
-package func detailDistance(axes: [(size: Int, stride: Int)], deviation: Float) -> ImageDistance {
+package func detailDistance(axes: [(size: Int, stride: Int)], deviation: Float) -> SampleDistance {
     { images, targets in
         let (error, softness) = (zip(images.elements, targets.elements).map(-), deviation / 100)
         var (loss, gradient) = (0.0, [Float](repeating: 0, count: error.count))

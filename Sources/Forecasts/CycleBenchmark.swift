@@ -138,11 +138,11 @@ package struct CycleBenchmark {
     /// The same with these weights of the teacher's network. If the run has pairs, these are random too.
     package func makeStage(_ trained: NetworkWeights, _ factory: StageFactory) throws -> DistillationStage {
         let (settings, seed) = (configuration.distil, configuration.run.seed)
-        let images = images
+        let images = data
         var regression: DistillationStage.Regression?
         if settings.regressionWeight > 0 {
             let calls = settings.studentSigmas.count
-            let made = try images.gather(Array(0..<images.count)).images
+            let made = try images.gather(Array(0..<images.count)).examples
             let pairs = TeacherPairs(
                 TeacherPairs.joined([Tensor](repeating: made, count: calls)), calls: calls, seed: seed
             ) { try images.gather($0).condition }
@@ -150,7 +150,7 @@ package struct CycleBenchmark {
             regression = .init(pairs: pairs, distance: meanSquaredDistance)
         }
         let stage = try factory.distillation(of: trained, images.source, regression: regression)
-        stage.hasRealImages = false
+        stage.hasRealExamples = false
         return stage
     }
 
@@ -163,14 +163,14 @@ package struct CycleBenchmark {
     }
 
     /// A batch of random images. One of many microbatches repeats some.
-    package var images: TrainingImages {
+    package var data: TrainingExamples {
         let (denoiser, network) = (Denoiser(configuration.network), configuration.network)
         let count = min(
             configuration.distil.batch, max(128, configuration.distil.batch / configuration.distil.microbatches))
         let pixels = RandomStream(seed: configuration.run.seed, purpose: .dataOrder).normal(
             denoiser.shape(count), step: 0, firstSample: 0)
         let texts = denoiser.backbone.exampleCondition(count: count).texts.compactMap(\.self)
-        let images = LabelledImages(
+        let images = LabelledExamples(
             pixels: pixels.elements, labels: (0..<count).map { $0 % network.classes },
             numbers: (0..<count).map { _ in [Float](repeating: 0, count: network.numberCount) },
             encodedCaptions: texts.first.map { text in
@@ -180,6 +180,6 @@ package struct CycleBenchmark {
                     sizes: text.sizes)
             }, shape: network.imageShape,
             classCount: network.classes)
-        return TrainingImages(images, seed: configuration.run.seed)
+        return TrainingExamples(images, seed: configuration.run.seed)
     }
 }

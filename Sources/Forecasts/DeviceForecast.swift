@@ -41,7 +41,7 @@ package struct DeviceForecast: Encodable, Sendable {
         if !configuration.teacher.isGiven {
             stages.append(
                 try Self.measure([.criticOnly], configuration) {
-                    StageFactory(configuration, precision: configuration.precision).teacher(training.images.source)
+                    StageFactory(configuration, precision: configuration.precision).teacher(training.data.source)
                 })
         }
         stages.append(try Self.measure([.criticAndStudent, .criticOnly], configuration) { try training.makeStage() })

@@ -46,7 +46,7 @@ extension Pace {
     ) throws {
         self.init()
         let (ranks, plan, benchmark) = (run.launch.ranks, StagePlan(run), CycleBenchmark(run, cycles: 1))
-        let images = benchmark.images
+        let images = benchmark.data
         var factory = StageFactory(run, of: ranks)
         factory.observables = observables
         let connection = Interconnect(

@@ -70,7 +70,7 @@ struct RunPasses {
 
         let denoiser = Denoiser(configuration.network)
         let training = CycleBenchmark(configuration, cycles: 1)
-        let (images, seed) = (training.images, configuration.run.seed)
+        let (images, seed) = (training.data, configuration.run.seed)
         let trained = try training.teacherWeights(denoiser)
         frozen = trained
         let factory = StageFactory(configuration, precision: configuration.precision)

@@ -104,7 +104,7 @@ public final class Distillation {
             let draws = DistillationDraws(
                 configuration, schedule: step.denoiser.schedule, imageShape: real.shape,
                 classes: network.configuration.trainedLabelCount,
-                seed: configuration.seed, step: index, firstSample: firstImage, realImages: real,
+                seed: configuration.seed, step: index, firstSample: firstImage, realExamples: real,
                 realCondition: condition, updatesStudent: updatesStudent)
             var studentGradient: Tensor?
             var matchingLoss: Float?

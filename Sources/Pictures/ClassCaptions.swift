@@ -55,8 +55,8 @@ struct ClassCaptions: ExampleSource {
     var count: Int { source.count }
     var memoryByteCount: Int { source.memoryByteCount + MemoryLayout<String>.stride * count }
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
-        LabelledImages(
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
+        LabelledExamples(
             pixels: try source.examples(indices).pixels, labels: indices.map { _ in 0 },
             captions: indices.map { captions[$0] }, shape: shape, classCount: classCount)
     }

@@ -17,7 +17,7 @@ package struct JudgedPictures: JudgedData {
     package let originals: (searched: [Int], others: [Int])
     let shape: ExampleShape
 
-    private let images: TrainingImages, autoencoder: (any Autoencoder)?
+    private let data: TrainingExamples, autoencoder: (any Autoencoder)?
     private let labels: [Int], captions: [String]?
     private let describe: (_ values: [Double], _ label: Int) -> EvidenceReader.Example
 
@@ -26,17 +26,17 @@ package struct JudgedPictures: JudgedData {
         configuration.data.autoencoder.isEmpty ? 5000 : 600
     }
 
-    package init(_ images: TrainingImages, indices all: [Int], _ configuration: RunConfiguration) throws {
+    package init(_ data: TrainingExamples, indices all: [Int], _ configuration: RunConfiguration) throws {
         let (network, indices) = (configuration.network, Array(all.prefix(Self.mostExamples(configuration))))
-        let choosing = Set(BestStudent.choosingExamples(of: images, configuration))
+        let choosing = Set(BestStudent.choosingExamples(of: data, configuration))
         (self.indices, testingPlaces) = (indices, indices.indices.filter { !choosing.contains(indices[$0]) })
-        let others = HeldOutSplit(count: images.count, holdingOutEvery: 10, seed: 1).heldOut.spread(atMost: 500)
-        originals = (Set(0..<images.count).subtracting(others).sorted(), others)
-        (self.images, autoencoder) = (images, try configuration.loadAutoencoder())
-        labels = indices.map { [all = images.source.labels] in all[$0] }
-        captions = network.readsCaptions ? indices.map { [all = images.source.captions] in all[$0] } : nil
+        let others = HeldOutSplit(count: data.count, holdingOutEvery: 10, seed: 1).heldOut.spread(atMost: 500)
+        originals = (Set(0..<data.count).subtracting(others).sorted(), others)
+        (self.data, autoencoder) = (data, try configuration.loadAutoencoder())
+        labels = indices.map { [all = data.source.labels] in all[$0] }
+        captions = network.readsCaptions ? indices.map { [all = data.source.captions] in all[$0] } : nil
 
-        let some = try images.gather(indices.spread(atMost: configuration.data.autoencoder.isEmpty ? 100 : 16)).images
+        let some = try data.gather(indices.spread(atMost: configuration.data.autoencoder.isEmpty ? 100 : 16)).examples
         let sample = autoencoder?.decode(some) ?? some
         shape = ExampleShape(pictureSide: sample.shape[1], width: sample.shape[2], channels: sample.shape[3])
         let observables = PictureObservables(shape)
@@ -64,7 +64,7 @@ package struct JudgedPictures: JudgedData {
             ?? Condition(labels: places.map { labels[$0] })
     }
 
-    package func values(ofExamples indices: [Int]) throws -> [[Double]] { decoded(try images.gather(indices).images) }
+    package func values(ofExamples indices: [Int]) throws -> [[Double]] { decoded(try data.gather(indices).examples) }
 
     package func values(of samples: Tensor, byStudent: Bool, _ range: Range<Int>, among places: [Int]) -> [[Double]] {
         decoded(samples)
@@ -77,7 +77,7 @@ package struct JudgedPictures: JudgedData {
     package func searchedNumbers(of samples: Tensor, byStudent: Bool) -> Tensor { samples }
 
     package func searchedNumbers(ofExamples indices: [Int]) throws -> Tensor {
-        try images.gather(indices).images.reshaped(Shape(indices.count, images.source.elementCount))
+        try data.gather(indices).examples.reshaped(Shape(indices.count, data.source.elementCount))
     }
 
     private func decoded(_ images: Tensor) -> [[Double]] { Self.values(autoencoder?.decode(images) ?? images) }

@@ -28,7 +28,7 @@ extension PictureKind {
             : distil.usesGAN
                 ? "distil.ganWeight \(distil.ganWeight.yaml)"
                 : distil.studentInput == .noisedData
-                    ? "distil.studentInput noisedData" : distil.usesRealImages ? "their observables" : nil
+                    ? "distil.studentInput noisedData" : distil.usesRealExamples ? "their observables" : nil
         if let reason, !source.hasImages {
             throw DataMismatch(
                 found: "prompts without pictures", wanted: "pictures for \(reason)",

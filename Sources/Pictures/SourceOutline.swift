@@ -14,7 +14,7 @@ struct SourceOutline: ExampleSource, Codable {
         (labels, captions, hasImages) = (source.labels, source.captions, source.hasImages)
     }
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages { throw .notOpen }
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples { throw .notOpen }
 }
 
 extension PictureKind {

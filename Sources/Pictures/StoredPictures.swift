@@ -28,14 +28,14 @@ struct StoredPictures: ExampleSource {
     /// Reads a picture as its file has it.
     func picture(_ index: Int) throws(DatasetError) -> Picture { try pictures[index].picture() }
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         var pixels: [Float] = []
         pixels.reserveCapacity(indices.count * elementCount)
         for index in indices {
             let picture = try picture(index)
             pixels += CentreCrop.scaled(picture, to: shape, levels: try scale.levels())
         }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] }, shape: shape,
             classCount: classCount)
     }
@@ -66,14 +66,14 @@ struct PreparedPictures: ExampleSource {
 
     var count: Int { kept.count }
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         let pixels: [Float]
         do {
             pixels = try files.values(indices.map { kept[$0] }, elementCount: elementCount)
         } catch {
             throw .readFailed(path: files.folder, reason: "\(error)")
         }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: pixels, labels: indices.map { labels[$0] }, captions: indices.map { captions[$0] }, shape: shape,
             classCount: classCount)
     }

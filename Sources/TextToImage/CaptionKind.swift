@@ -67,7 +67,7 @@ package struct CaptionKind: PictureKind {
         let found = try stage.ranks.map(drawn.both) { drawn -> [OwnPictures] in
             let made = Tensor(drawn, Shape(captions.count, width))
             var distances: [[Float]] = own.map { _ in [] }
-            func compare(_ pictures: LabelledImages) {
+            func compare(_ pictures: LabelledExamples) {
                 let pictures = Tensor(pictures.pixels, Shape(pictures.count, width))
                 for (n, row) in OwnPictures.distances(made: made, pictures: pictures).enumerated() {
                     distances[n] += row
@@ -97,7 +97,7 @@ package struct CaptionKind: PictureKind {
 
     /// Returns at most `evaluate.images` images of the folder `held-out` inside the data's folder. No network learns
     /// them. Broken pictures are reported and left out. Collective.
-    private func heldOutImages(_ ranks: SharedWork) throws -> LabelledImages {
+    private func heldOutImages(_ ranks: SharedWork) throws -> LabelledExamples {
         let network = configuration.network
         let pictures = try openHeldOut()
         let captions = pictures?.captions ?? []
@@ -108,7 +108,7 @@ package struct CaptionKind: PictureKind {
         let rows = try ranks.rows(chosen.count, width: width) { range in
             try chosen[range].flatMap { number -> [Float] in
                 do throws(DatasetError) {
-                    guard let images = try pictures?.examples([number]).batch.images else { return [] }
+                    guard let images = try pictures?.examples([number]).batch.examples else { return [] }
                     return (autoencoder?.encode(images) { Tensor(repeating: 0, $0) } ?? images).elements
                 } catch {
                     guard case .badPicture = error else { throw error }
@@ -118,7 +118,7 @@ package struct CaptionKind: PictureKind {
             }
         }
         let kept = chosen.indices.filter { !rows[$0 * width].isNaN }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: kept.flatMap { rows[$0 * width..<($0 + 1) * width] }, labels: kept.map { _ in 0 },
             captions: kept.map { captions[chosen[$0]] },
             shape: network.imageShape)

@@ -127,7 +127,7 @@ private struct EncodedExamples: ExampleSource {
 
     var count: Int { kept.count }
 
-    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledImages {
+    func examples(_ indices: [Int]) throws(DatasetError) -> LabelledExamples {
         let places = indices.map { kept[$0] }
         do throws(CheckpointError) {
             let pixels =
@@ -137,7 +137,7 @@ private struct EncodedExamples: ExampleSource {
                 // The first text in the files is the empty one.
                 try texts.values([place + 1], elementCount: textCount)
             }
-            return LabelledImages(
+            return LabelledExamples(
                 pixels: pixels, labels: indices.map { _ in 0 }, captions: indices.map { captions[$0] },
                 encodedCaptions: EncodedCaptions(
                     states: states, nothing: nothing, pooledCount: pooledCount, sizes: sizes),

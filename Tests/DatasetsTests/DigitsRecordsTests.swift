@@ -109,7 +109,7 @@ struct DigitsRecordsTests {
 
     private func expectError(
         _ expected: DatasetError, sourceLocation: SourceLocation = #_sourceLocation,
-        from body: () throws -> LabelledImages
+        from body: () throws -> LabelledExamples
     ) {
         #expect(throws: expected, sourceLocation: sourceLocation, performing: body)
         #expect(!expected.description.contains("\n"), sourceLocation: sourceLocation)
@@ -117,7 +117,7 @@ struct DigitsRecordsTests {
 
     private func expectError(
         containing parts: [String], sourceLocation: SourceLocation = #_sourceLocation,
-        from body: () throws -> LabelledImages
+        from body: () throws -> LabelledExamples
     ) {
         let error = #expect(throws: DatasetError.self, sourceLocation: sourceLocation, performing: body)
         let text = error?.description ?? ""

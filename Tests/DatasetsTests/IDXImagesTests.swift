@@ -16,7 +16,7 @@ private func open(images: String, labels: String, resolution: Int, classes: Int)
 
 private func decode(
     _ images: [UInt8], _ labels: [UInt8], resolution: Int, classes: Int = 10
-) throws -> LabelledImages {
+) throws -> LabelledExamples {
     let source = try ByteImages(
         idx: FileContent(images, name: "images"), labels: FileContent(labels, name: "labels"),
         resolution: resolution, classes: classes)

@@ -9,11 +9,11 @@ import DMDForecasts
 import DMDJobs
 import DMDKernels
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTraining
 import DMDTrainingTestSupport
+import DMDTuning
 import Foundation
 import Testing
 import dmd2_worker
@@ -52,10 +52,10 @@ struct ExtensionTests {
         let file = folder.path + ".waves"
         try "2\n".write(toFile: file, atomically: true, encoding: .utf8)
         defer { try? FileManager.default.removeItem(atPath: file) }
-        let recipe = try Recipe(source: file, minutes: 1, calls: 1, overrides: [], cores: 1) { _, _, _ in Pace() }
-        #expect(recipe.notes[0] == .routine("found 200 rows of 16 numbers"))
+        let tuning = try Tuning(source: file, minutes: 1, calls: 1, overrides: [], cores: 1) { _, _, _ in Pace() }
+        #expect(tuning.notes[0] == .routine("found 200 rows of 16 numbers"))
         // A wave's sum of squares is 8, and its sine and its cosine have half of it each.
-        #expect(recipe.yaml.contains("studentSigmas: [6.0]  # a wave needs more noise"))
+        #expect(tuning.yaml.contains("studentSigmas: [6.0]  # a wave needs more noise"))
     }
 
     @Test("A new kind of data is learnt, and judged by its own evaluation")

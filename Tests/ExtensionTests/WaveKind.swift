@@ -48,7 +48,7 @@ struct WaveKind: KindWithRules {
         }
         let count = 200
         let waves = (0..<count).flatMap { Self.wave(frequencies[$0 % frequencies.count], phase: 0.7 * Float($0)) }
-        return LabelledImages(
+        return LabelledExamples(
             pixels: waves, labels: [Int](repeating: 0, count: count), shape: ExampleShape(arraySizes: [Self.length]))
     }
 

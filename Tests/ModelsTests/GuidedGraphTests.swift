@@ -27,7 +27,7 @@ struct GuidedGraphTests {
         let networks = DistillationStep.Networks(
             teacher: teacher, student: teacher.copied(), critic: critic.weights(from: teacher, seed: 0))
         let draws = DistillationDraws(
-            student: .rollout([noises[0]]), condition: condition, realImages: noises[0], realCondition: condition,
+            student: .rollout([noises[0]]), condition: condition, realExamples: noises[0], realCondition: condition,
             matching: NoiseDraw(indices: [150, 700], noise: noises[1]), studentGAN: nil,
             critic: NoiseDraw(indices: [600, 80], noise: noises[2]), realGAN: nil, fakeGAN: nil)
         let gradients = [denoiser.layout, critic.layout].map { NetworkWeights($0) }

@@ -263,7 +263,7 @@ import Testing
         }
         let condition = try subject.condition(fixture.integers("dmd2.prompts"))
         let draws = DistillationDraws(
-            student: .rollout(noise), condition: condition, realImages: noise[0], realCondition: condition,
+            student: .rollout(noise), condition: condition, realExamples: noise[0], realCondition: condition,
             matching: try draw("dm"), studentGAN: nil, critic: try draw("critic"), realGAN: nil, fakeGAN: nil)
 
         let studentGradient = Tensor(repeating: 0, networks.student.values.shape)

@@ -71,7 +71,8 @@ import Testing
             let noise = try fixture.tensors("dmd2.student_noise")
             return DistillationDraws(
                 student: .rollout(noise), condition: try condition("dmd2.prompts"),
-                realImages: try fixture.tensor("dmd2.real_latents"), realCondition: try condition("dmd2.real_prompts"),
+                realExamples: try fixture.tensor("dmd2.real_latents"),
+                realCondition: try condition("dmd2.real_prompts"),
                 matching: try draw("dm"), studentGAN: try draw("student_gan"), critic: try draw("critic"),
                 realGAN: try draw("real_gan"), fakeGAN: try draw("fake_gan"))
         }

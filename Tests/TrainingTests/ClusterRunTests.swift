@@ -59,7 +59,7 @@ struct ClusterRunTests {
         let configuration = try pictures(
             run, ["teacher.steps=200", "teacher.microbatches=1", "imitate.steps=100", "distil.microbatches=1"])
         let (factory, examples) = (StageFactory(configuration), try configuration.kind.open())
-        let described = try factory.describedForClusters(TrainingImages(examples, seed: 1))
+        let described = try factory.describedForClusters(TrainingExamples(examples, seed: 1))
         let steps = StageSteps(factory.teacher(examples, described: described), configuration, SelfCommunicator())
         for step in 0..<configuration.teacher.steps { _ = try steps.take(step, .single) }
         let student = try #require(try factory.imitated(steps.result(), examples))
@@ -83,7 +83,7 @@ struct ClusterRunTests {
         let configuration = try pictures(run, ["network.shades=[[-0.9, -0.6], [0.5, 0.9]]"])
         _ = try runAllStages(configuration, upTo: .distil)
         let (kind, files) = (configuration.kind, try configuration.kind.open())
-        let numbers = try kind.openPreparedData().examples([0, 1, 2]).batch.images
+        let numbers = try kind.openPreparedData().examples([0, 1, 2]).batch.examples
         let expected = try files.examples([0, 1, 2]).pixels
         #expect(zip(numbers.elements, expected).allSatisfy { abs($0 - $1) < 0.6 && $0 != $1 })
         #expect(try zip(kind.pictures(of: numbers).elements, expected).allSatisfy { abs($0 - $1) < 1e-5 })

@@ -118,7 +118,8 @@ struct ElasticWorkTests {
 private final class WaitingStage: TrainingStage {
     let (name, goal, checkpointInterval) = ("teacher", StageDeclaration.Goal.steps(count: 9), 0)
     let microbatches: Int, batch: Int
-    let images = TrainingImages(LabelledImages(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
+    let data = TrainingExamples(
+        LabelledExamples(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
     let networks: [TrainedNetwork]
     private let wait: () -> Void
 

@@ -136,7 +136,7 @@ struct FeatureRunTests {
         let run = TemporaryRun()
         let configuration = try table(run, "Exp", ["distil.batch=2"])
         let factory = StageFactory(configuration)
-        let examples = LabelledImages(
+        let examples = LabelledExamples(
             pixels: [0, 1, 500, 1], labels: [0, 0], shape: ExampleShape(arraySizes: [2]), classCount: 1)
         let stage = try factory.distillation(of: NetworkWeights(factory.denoiser.layout), examples)
         let change = Tensor(repeating: 0, stage.networks[2].optimizer.weights.values.shape)

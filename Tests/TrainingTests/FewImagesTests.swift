@@ -70,10 +70,10 @@ struct FewImagesTests {
     @Test("The classifier learns an image of each class, even if a class has only one")
     func classesOfOneImage() {
         for count in 1...12 {
-            let images = LabelledImages(
+            let images = LabelledExamples(
                 pixels: [Float](repeating: 0, count: count), labels: Array(0..<count),
                 shape: ExampleShape(arraySizes: [1]), classCount: count)
-            let (training, heldOut) = TrainingImages(images, seed: 1).splitForClassifier(seed: 1)
+            let (training, heldOut) = TrainingExamples(images, seed: 1).splitForClassifier(seed: 1)
             #expect(training.count == count && heldOut.isEmpty)
         }
     }

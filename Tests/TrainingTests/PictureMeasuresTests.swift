@@ -15,7 +15,7 @@ struct PictureMeasuresTests {
     @Test("Samples of pictures are measured as they are saved, and latents as they are", arguments: [false, true])
     func valuesBeyondWhite(areLatents: Bool) throws {
         var configuration = TinyRun().configuration
-        let data = TrainingImages(try configuration.kind.open(), seed: 1)
+        let data = TrainingExamples(try configuration.kind.open(), seed: 1)
         if areLatents { configuration.data.autoencoder = "any" }
         let classifier = ImageClassifier(resolution: 8, imageChannels: 1, classes: 10)
         let measures = try PictureMeasures(
@@ -30,9 +30,9 @@ struct PictureMeasuresTests {
     @Test("Pictures that choose the best student do not test it")
     func choosingPictures() throws {
         let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.inLoopImages) = (true, 5000) }.configuration
-        let images = TrainingImages(try configuration.kind.open(), seed: 1)
-        let judged = try JudgedPictures(images, indices: Array(0..<1797), configuration)
-        let choosing = Set(BestStudent.choosingExamples(of: images, configuration))
+        let data = TrainingExamples(try configuration.kind.open(), seed: 1)
+        let judged = try JudgedPictures(data, indices: Array(0..<1797), configuration)
+        let choosing = Set(BestStudent.choosingExamples(of: data, configuration))
         #expect(
             choosing.count == 898 && judged.testingPlaces.count == 899
                 && choosing.isDisjoint(with: judged.testingPlaces))

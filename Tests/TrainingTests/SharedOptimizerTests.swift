@@ -106,7 +106,7 @@ struct SharedOptimizerTests {
                 return DistillationStage(
                     run.configuration.distil, denoiser: run.denoiser,
                     trained: Self.trained(run.denoiser.layout, activations),
-                    precision: run.configuration.precision, classes: 10, images: try run.images(), seed: 1, owner: owner
+                    precision: run.configuration.precision, classes: 10, data: try run.images(), seed: 1, owner: owner
                 )
             }
         }
@@ -179,7 +179,8 @@ struct SharedOptimizerTests {
 private final class LinearStage: TrainingStage {
     let (name, goal) = ("distil", StageDeclaration.Goal.steps(count: 3))
     let (microbatches, batch, checkpointInterval) = (8, 8, 0)
-    let images = TrainingImages(LabelledImages(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
+    let data = TrainingExamples(
+        LabelledExamples(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
     let networks: [TrainedNetwork]
     private let layers: [LinearLayer]
     private let updated: [Int]

@@ -288,10 +288,10 @@ struct TableRunTests {
 
     @Test("The contrast of arrays is their deviation between examples")
     func spread() {
-        let together = ImageStatistics(arrays: Tensor([1, 1, 3, 3], Shape(2, 1, 1, 2)), batch: 8)
+        let together = SampleStatistics(arrays: Tensor([1, 1, 3, 3], Shape(2, 1, 1, 2)), batch: 8)
         #expect(together.brightness == 2 && together.contrast == Float(2).squareRoot())
-        #expect(ImageStatistics(arrays: Tensor([-1, 1, -1, 1], Shape(2, 1, 1, 2)), batch: 8).contrast == 0)
-        let alone = ImageStatistics(arrays: Tensor([3, 3], Shape(1, 1, 1, 2)), batch: 2)
+        #expect(SampleStatistics(arrays: Tensor([-1, 1, -1, 1], Shape(2, 1, 1, 2)), batch: 8).contrast == 0)
+        let alone = SampleStatistics(arrays: Tensor([3, 3], Shape(1, 1, 1, 2)), batch: 2)
         #expect(alone.brightness == 1.5 && alone.contrast == 3)
     }
 

@@ -33,7 +33,7 @@ struct TeacherPairsTests {
     func laterCalls() throws {
         let joined = TeacherPairs.joined([Self.images(plus: 20), Self.images(plus: 10), Self.images(plus: 0)])
         let pairs = TeacherPairs(joined, calls: 3, seed: 5, condition: Self.labels)
-        func draw(_ call: Int) throws -> NoiseImagePairs {
+        func draw(_ call: Int) throws -> NoiseSamplePairs {
             try pairs.draw(16, call: call, seed: 9, step: 2, firstSample: 0)
         }
         let first = try self.pairs.draw(16, seed: 9, step: 2, firstSample: 0)

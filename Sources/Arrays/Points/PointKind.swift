@@ -39,7 +39,7 @@ package struct PointKind: DataKind {
     /// All runs get the same points, as from a file.
     package func open() -> any ExampleSource {
         let count = 10_000
-        return LabelledImages(
+        return LabelledExamples(
             pixels: Self.mixture.points(count, seed: 1, set: 0), labels: [Int](repeating: 0, count: count),
             shape: ExampleShape(arraySizes: [Self.mixture.dimensions]))
     }

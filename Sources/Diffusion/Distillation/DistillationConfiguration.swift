@@ -295,7 +295,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var usesObservables: Bool { observableShare > 0 || coverageShare > 0 }
 
     /// True if a loss reads real images.
-    package var usesRealImages: Bool { usesGAN || keepsBest || !furtherLosses.isEmpty }
+    package var usesRealExamples: Bool { usesGAN || keepsBest || !furtherLosses.isEmpty }
 
     /// The settings that depend on the number of the student's calls, as measured on digits and MNIST.
     ///

@@ -24,14 +24,14 @@ package enum StudentDraw {
     /// these calls, and one for this call.
     case rollout([Tensor])
     /// The real images of the draws, with this unit noise at the call's level.
-    case noisedImages(call: Int, noise: Tensor)
+    case noisedExamples(call: Int, noise: Tensor)
     /// What one of the others has led to, if it was computed beforehand.
     case computed(call: Int, input: Tensor)
 
     package var call: Int {
         switch self {
         case .rollout(let noises): noises.count - 1
-        case .noisedImages(let call, _), .computed(let call, _): call
+        case .noisedExamples(let call, _), .computed(let call, _): call
         }
     }
 
@@ -39,7 +39,7 @@ package enum StudentDraw {
     package var noises: [Tensor] {
         switch self {
         case .rollout(let noises): noises
-        case .noisedImages(_, let noise): [noise]
+        case .noisedExamples(_, let noise): [noise]
         case .computed: []
         }
     }
@@ -50,7 +50,7 @@ package struct DistillationDraws {
     /// The student's input, the condition of its images, and real images with theirs.
     package var student: StudentDraw
     package var condition: Condition
-    package var realImages: Tensor
+    package var realExamples: Tensor
     package var realCondition: Condition
     /// Noise levels of the distribution-matching loss and of the student's GAN loss. Nil without such a loss, and on a
     /// critic-only step.
@@ -63,10 +63,11 @@ package struct DistillationDraws {
     package var fakeGAN: NoiseDraw?
 
     package init(
-        student: StudentDraw, condition: Condition, realImages: Tensor, realCondition: Condition, matching: NoiseDraw?,
+        student: StudentDraw, condition: Condition, realExamples: Tensor, realCondition: Condition,
+        matching: NoiseDraw?,
         studentGAN: NoiseDraw?, critic: NoiseDraw?, realGAN: NoiseDraw?, fakeGAN: NoiseDraw?
     ) {
-        (self.student, self.condition, self.realImages) = (student, condition, realImages)
+        (self.student, self.condition, self.realExamples) = (student, condition, realExamples)
         (self.realCondition, self.matching, self.studentGAN) = (realCondition, matching, studentGAN)
         (self.critic, self.realGAN, self.fakeGAN) = (critic, realGAN, fakeGAN)
     }
@@ -75,7 +76,7 @@ package struct DistillationDraws {
     /// (seed, purpose, step, sample, draw).
     package init(
         _ configuration: DistillationConfiguration, schedule: NoiseSchedule, imageShape: Shape, classes: Int,
-        seed: UInt64, step: Int, firstSample: Int, realImages: Tensor, realCondition: Condition, updatesStudent: Bool
+        seed: UInt64, step: Int, firstSample: Int, realExamples: Tensor, realCondition: Condition, updatesStudent: Bool
     ) {
         let count = imageShape[0]
         let matchedCount = Int((configuration.matchedFraction * Double(count)).rounded(.up))
@@ -111,7 +112,7 @@ package struct DistillationDraws {
             realCondition.hasDetails || !configuration.furtherLosses.isEmpty
             ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
         if configuration.studentInput == .noisedData && call > 0 {
-            student = .noisedImages(call: call, noise: noise(.studentNoise))
+            student = .noisedExamples(call: call, noise: noise(.studentNoise))
             // The noise does not hide the real image completely, so the image keeps its own condition.
             condition = realCondition
         } else {
@@ -119,7 +120,7 @@ package struct DistillationDraws {
             student = .rollout([noise(.studentNoise)] + transitions)
         }
         self.init(
-            student: student, condition: condition, realImages: realImages, realCondition: realCondition,
+            student: student, condition: condition, realExamples: realExamples, realCondition: realCondition,
             matching: updatesStudent && matches ? comparedDraw(.matchingIndex, .matchingNoise) : nil,
             studentGAN: updatesStudent && usesGAN ? draw(.studentGANIndex, .studentGANNoise, judged) : nil,
             critic: !matches

@@ -97,7 +97,7 @@ package struct DistillationStep: Sendable {
             images: images.value, matching: matching?.result, adversarialLoss: adversarial?.loss, norms: norms,
             imageGradient: imageGradient,
             observation: StudentObservation(
-                images: ImageStatistics(images.value), matching: matching?.observation,
+                images: SampleStatistics(images.value), matching: matching?.observation,
                 ganGradient: norms[.gan].map { $0 * (shares.weight(of: .gan, among: norms) ?? 1) }))
     }
 
@@ -163,8 +163,8 @@ package struct DistillationStep: Sendable {
         switch draws.student {
         case .rollout(let noises):
             sampler.input(ofCall: draws.student.call, student, condition: draws.condition) { noises[$0] }
-        case .noisedImages(let call, let noise):
-            sampler.noised(draws.realImages, toCall: call, noise: noise)
+        case .noisedExamples(let call, let noise):
+            sampler.noised(draws.realExamples, toCall: call, noise: noise)
         case .computed(_, let input): input
         }
     }
@@ -205,7 +205,7 @@ package struct DistillationStep: Sendable {
             tape.backward([(logits, loss.gradient)], laterWeights: target == .generated ? RangeSet() : used)
             return (loss.loss, mean(logits.value))
         }
-        let onReal = judge(draws.realImages, draws.realCondition, real, .real)
+        let onReal = judge(draws.realExamples, draws.realCondition, real, .real)
         let onGenerated = judge(images, draws.condition, fake, .generated)
         return CriticResult(
             denoisingLoss: denoisingLoss, adversarialLoss: onReal.loss + onGenerated.loss,

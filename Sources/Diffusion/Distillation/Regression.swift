@@ -2,7 +2,7 @@ package import DMDTensors
 
 /// Inputs of one of the student's calls, and the images that the teacher's sampler makes from them. They are the
 /// targets of DMD's regression loss (arXiv 2311.18828, section 3.3). The paper only has students with one call.
-package struct NoiseImagePairs {
+package struct NoiseSamplePairs {
     /// The student's call, counted from 0.
     package let call: Int
     /// `[N, H, W, C]`. For the first call it is unit noise. For a later one, it is the state of the teacher's sampler
@@ -21,7 +21,7 @@ extension StudentSampler {
     /// Adds the gradient of `weight` times the distance between the student's images and the teacher's for the same
     /// noise to `gradient`; returns the distance.
     package func regressionGradient(
-        _ pairs: NoiseImagePairs, _ student: NetworkWeights, weight: Float, distance: ImageDistance, gradient: Tensor
+        _ pairs: NoiseSamplePairs, _ student: NetworkWeights, weight: Float, distance: SampleDistance, gradient: Tensor
     ) -> Float {
         let tape = Tape()
         let start =

@@ -3,12 +3,12 @@ package import DMDTensors
 
 /// Mean brightness and contrast of images. Brightness of an image is the mean of its pixels, contrast their standard
 /// deviation.
-package struct ImageStatistics: Sendable, Equatable {
+package struct SampleStatistics: Sendable, Equatable {
     /// Means over the images: of brightness, of its square, of contrast.
     package let brightness: Float, brightnessSquare: Float, contrast: Float
 
     /// The assumed statistics of latents. Autoencoders scale latents to about unit variance.
-    package static let latents = ImageStatistics(brightness: 0, brightnessSquare: 0, contrast: 1)
+    package static let latents = SampleStatistics(brightness: 0, brightnessSquare: 0, contrast: 1)
 
     /// Those of arrays in which each number has the mean 0 and this deviation between examples.
     package static func arrays(deviation: Float) -> Self {
@@ -67,7 +67,7 @@ package struct StudentObservation: Sendable {
         package let gradient: Float
     }
 
-    package let images: ImageStatistics
+    package let images: SampleStatistics
     /// Nil without distribution matching.
     package let matching: Matching?
     /// `gradientNorm` of the GAN loss, with its weight; nil without it.

@@ -206,13 +206,13 @@ package final class FeatureMatching {
 
     /// Writes to `change`, which has zeros, how this microbatch would move the moments. They move by the mean of this over the batch.
     package func propose(
-        _ change: Tensor, generated rows: Rows, call: Int, realImages: Tensor, _ condition: Condition, step: Int,
+        _ change: Tensor, generated rows: Rows, call: Int, realExamples: Tensor, _ condition: Condition, step: Int,
         firstSample: Int
     ) {
         // All steps count alike at first. The covariances begin at the second, because they need a mean.
         let even = (mean: 1 / Float(step + 1), covariance: step > 0 ? 1 / Float(step) : 0)
         if step < configuration.realFeatureSteps {
-            for (fit, rows) in zip(real, self.rows(of: realImages, condition, step: step, firstSample: firstSample)) {
+            for (fit, rows) in zip(real, self.rows(of: realExamples, condition, step: step, firstSample: firstSample)) {
                 fit.propose(change, of: moments, towards: rows, rates: even)
             }
         }
@@ -250,7 +250,8 @@ extension FeatureMatching: LossWithStatistics {
             Generated(rows: rows(of: samples, draws.condition, step: step, firstSample: first))
         }.rows
         propose(
-            change, generated: generated, call: draws.student.call, realImages: draws.realImages, draws.realCondition,
+            change, generated: generated, call: draws.student.call, realExamples: draws.realExamples,
+            draws.realCondition,
             step: step, firstSample: first)
         func isFinite(_ x: Tensor) -> Bool { x.buffer.allSatisfy(\.isFinite) }
         // One such example would spoil the real moments for good. A student that is not finite is left to the checks of health.

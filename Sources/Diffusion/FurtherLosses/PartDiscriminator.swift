@@ -36,7 +36,7 @@ final class PartDiscriminator: EarningDiscriminator {
     private func draws(_ turn: Turn) -> PartDraws {
         turn.once {
             PartDraws(
-                parts, real: turn.draws.realImages, turn.draws.realCondition, seed: seed, step: turn.step,
+                parts, real: turn.draws.realExamples, turn.draws.realCondition, seed: seed, step: turn.step,
                 firstSample: turn.firstSample)
         }
     }

@@ -17,13 +17,13 @@ import Foundation
 /// convention, and a schedule for one with other last steps. So the teacher's own samples must agree with a cure.
 struct ConventionCheck {
     let teacher: FrozenTeacher
-    let data: LabelledImages
+    let data: LabelledExamples
     /// True if the data are the teacher's samples.
     let areOwn: Bool
     /// Large and costly networks are tried on fewer examples, and with other conventions only if something is wrong.
     private let isLarge: Bool
 
-    init(teacher: FrozenTeacher, data: LabelledImages, areOwn: Bool) {
+    init(teacher: FrozenTeacher, data: LabelledExamples, areOwn: Bool) {
         (self.teacher, self.data, self.areOwn) = (teacher, data, areOwn)
         isLarge = teacher.weights.layout.parameterCount > 10_000_000 || teacher.denoiser.operationsPerCall > 5e8
     }
@@ -134,7 +134,7 @@ struct ConventionCheck {
             drawnBy: denoiser)
     }
 
-    private func spread(of data: LabelledImages) -> PixelSpread {
+    private func spread(of data: LabelledExamples) -> PixelSpread {
         PixelSpread(data.pixels, data.batch.condition, drawnBy: teacher.denoiser)
     }
 
@@ -144,7 +144,7 @@ struct ConventionCheck {
         return denoiser
     }
 
-    private func score(_ convention: Preconditioning, _ data: LabelledImages) -> Double {
+    private func score(_ convention: Preconditioning, _ data: LabelledExamples) -> Double {
         let denoiser = denoiser(convention)
         let deviation = Float(spread(of: data).variance.squareRoot())
         let sigmas = [0.15, 0.4, 1, 2.5].map { $0 * deviation }.map {
@@ -157,7 +157,7 @@ struct ConventionCheck {
     }
 
     /// The best of the usual conventions, and of all predictions on the stated schedule.
-    private func best(on data: LabelledImages) -> (convention: Preconditioning, score: Double) {
+    private func best(on data: LabelledExamples) -> (convention: Preconditioning, score: Double) {
         let usual: [([Prediction], [String])] = [
             ([.epsilon, .v, .x0, .flow, .reverseFlow, .score], [stated.schedule.rawValue]),
             (
@@ -199,9 +199,9 @@ extension PixelSpread {
     }
 }
 
-extension LabelledImages {
+extension LabelledExamples {
     fileprivate func scaled(by factor: Double, adding shift: Double) -> Self {
-        LabelledImages(
+        LabelledExamples(
             pixels: pixels.map { Float(factor * Double($0) + shift) }, labels: labels, numbers: numbers, shape: shape,
             classCount: classCount)
     }

@@ -121,7 +121,7 @@ package struct ClassImageKind: PictureKind {
         }
         // A class may have fewer images than the sheet has columns.
         let sheet = sheet(labels: examples.map { labels[$0] })
-        let images = try stage.examples.gather(Array(examples)).images
+        let images = try stage.examples.gather(Array(examples)).examples
         return try .init(ofRealExamples: raster(of: pictures(of: images), sheet), "Data")
     }
 }

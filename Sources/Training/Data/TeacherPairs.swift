@@ -53,7 +53,7 @@ package struct TeacherPairs {
     ///
     /// Throws: if a caption cannot be read any more.
     package func draw(_ count: Int, call: Int = 0, seed drawSeed: UInt64, step: Int, firstSample: Int) throws
-        -> NoiseImagePairs
+        -> NoiseSamplePairs
     {
         let stream = RandomStream(seed: drawSeed, purpose: .pairIndex)
         let pairs = (0..<count).map {
@@ -77,7 +77,7 @@ package struct TeacherPairs {
             }
         }
         let known = try condition(pairs)
-        return NoiseImagePairs(call: call, noise: inputs, images: target(drawn, known), condition: known)
+        return NoiseSamplePairs(call: call, noise: inputs, images: target(drawn, known), condition: known)
     }
 }
 
@@ -92,10 +92,10 @@ struct PairSource {
 
     init(_ configuration: RunConfiguration, _ teacher: FrozenTeacher, _ examples: any ExampleSource) {
         let (settings, network, seed) = (configuration.distil, configuration.network, configuration.run.seed)
-        let images = TrainingImages(examples, seed: seed)
+        let data = TrainingExamples(examples, seed: seed)
         condition =
             network.readsCaptions || network.numberCount > 0
-            ? { try images.condition(ofSamples: $0) }
+            ? { try data.condition(ofSamples: $0) }
             : { pairs in Condition(labels: pairs.map { $0 % network.trainedLabelCount }) }
         let published = configuration.teacher.model.map {
             RunCache(configuration).sha256(of: "teacher", at: $0.path) { teacher.weights.sha256 }

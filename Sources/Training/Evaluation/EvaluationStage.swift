@@ -39,7 +39,7 @@ package struct GeneratorPair {
 package final class EvaluationStage {
     package let generators: GeneratorPair
     /// What the networks have learnt.
-    package let examples: TrainingImages
+    package let examples: TrainingExamples
     /// Nil if the run has trained no classifier.
     package let pictureMeasures: PictureMeasures?
     package let samples: SampleWriter
@@ -54,7 +54,7 @@ package final class EvaluationStage {
     private static let name = RunStage.evaluate.rawValue
 
     init(
-        _ job: Job, _ generators: GeneratorPair, examples: TrainingImages, pictureMeasures: PictureMeasures?,
+        _ job: Job, _ generators: GeneratorPair, examples: TrainingExamples, pictureMeasures: PictureMeasures?,
         ranks: SharedWork,
         control: any ControlLink, place: (index: Int, count: Int)
     ) {

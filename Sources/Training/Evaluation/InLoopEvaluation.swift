@@ -30,12 +30,12 @@ package struct InLoopEvaluation {
 final class InLoopMeasurement {
     private let stage: DistillationStage
     private let measures: PictureMeasures
-    private let examples: TrainingImages
+    private let examples: TrainingExamples
     private let ranks: SharedWork
     private var schedule: InLoopEvaluation
 
     /// Create it once `stage` has the state that it goes on from.
-    init(of stage: DistillationStage, measures: PictureMeasures, examples: TrainingImages, ranks: SharedWork) {
+    init(of stage: DistillationStage, measures: PictureMeasures, examples: TrainingExamples, ranks: SharedWork) {
         (self.stage, self.measures, self.examples, self.ranks) = (stage, measures, examples, ranks)
         schedule = InLoopEvaluation(
             every: ranks.configuration.evaluate.everyStudentUpdates, goingOnFrom: stage.studentUpdates)

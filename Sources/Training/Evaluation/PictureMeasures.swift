@@ -19,7 +19,7 @@ package final class PictureMeasures {
 
     package let classifier: ImageClassifier
     let weights: NetworkWeights
-    private let data: TrainingImages, heldOut: [Int], ranks: SharedWork
+    private let data: TrainingExamples, heldOut: [Int], ranks: SharedWork
     private let dinov2: DINOv2?, autoencoder: (any Autoencoder)?
     private var classifiedData: ClassifiedPictures?, dinov2Statistics: FeatureStatistics?
 
@@ -27,7 +27,7 @@ package final class PictureMeasures {
 
     /// The classifier has learnt all of the `data` but the `heldOut` pictures.
     init(
-        _ classifier: ImageClassifier, _ weights: NetworkWeights, data: TrainingImages, heldOut: [Int],
+        _ classifier: ImageClassifier, _ weights: NetworkWeights, data: TrainingExamples, heldOut: [Int],
         _ kind: any DataKind, ranks: SharedWork
     ) throws {
         (self.classifier, self.weights) = (classifier, weights)
@@ -68,7 +68,7 @@ package final class PictureMeasures {
         if let classifiedData { return classifiedData }
         let (labels, width) = (data.source.labels, classifier.descriptionWidth)
         let described = try ranks.rows(labels.count, width: width) {
-            classifier.describe(try data.gather(Array($0)).images, weights).flatMap(\.self)
+            classifier.describe(try data.gather(Array($0)).examples, weights).flatMap(\.self)
         }
         let classified = ClassifiedPictures(rows: Self.rows(described, width: width), labels: labels, counted: heldOut)
         classifiedData = classified
@@ -113,7 +113,9 @@ package final class PictureMeasures {
     private func dinov2Features(ofRealSet set: Int, width: Int) throws -> [Float] {
         let count = configuration.evaluate.images
         let chosen = Self.scattered(data.count).dropFirst(set * count).prefix(count).sorted()
-        return try ranks.rows(chosen.count, width: width) { dinov2Features(try data.gather(Array(chosen[$0])).images) }
+        return try ranks.rows(chosen.count, width: width) {
+            dinov2Features(try data.gather(Array(chosen[$0])).examples)
+        }
     }
 
     private func dinov2Distance(of features: [Float]) throws -> Double? {

@@ -27,19 +27,19 @@ package final class BestStudent {
     private static let groups = 8
 
     /// The training examples that students are compared with. Half are left for the verdict, in case that none are held out.
-    package static func choosingExamples(of examples: TrainingImages, _ settings: RunConfiguration) -> [Int] {
+    package static func choosingExamples(of examples: TrainingExamples, _ settings: RunConfiguration) -> [Int] {
         guard settings.distil.keepsBest else { return [] }
         return examples.indices(0..<min(sampleCount(examples, settings), max(2, examples.count / 2)))
     }
 
-    private static func sampleCount(_ examples: TrainingImages, _ settings: RunConfiguration) -> Int {
+    private static func sampleCount(_ examples: TrainingExamples, _ settings: RunConfiguration) -> Int {
         let most = settings.mostSampledExamples(width: examples.source.elementCount + settings.network.numberCount)
         return max(2 * groups, min(most, settings.evaluate.inLoopImages))
     }
 
     /// Create it once `stage` has the state that it goes on from. `learnt` are the training examples; `observables` give the units.
     init(
-        of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingImages, ranks: SharedWork
+        of stage: DistillationStage, _ observables: RealObservables, learnt: TrainingExamples, ranks: SharedWork
     ) throws {
         let (settings, count) = (ranks.configuration, Self.sampleCount(learnt, ranks.configuration))
         let (examples, known) = try learnt.gather(Self.choosingExamples(of: learnt, settings))

@@ -15,17 +15,17 @@ package final class ClassifierStage: TrainingStage {
     package let networks: [TrainedNetwork]
 
     package let classifier: ImageClassifier
-    package let images: TrainingImages
+    package let data: TrainingExamples
     private let movesImages: Bool
     private let seed: UInt64
 
     /// `images` are the ones to train on, without the held-out ones. With `movesImages`, each moves by up to a pixel. This
     /// is wrong for latents, because their border would have no meaning.
     package init(
-        _ configuration: ClassifierConfiguration, classifier: ImageClassifier, images: TrainingImages,
+        _ configuration: ClassifierConfiguration, classifier: ImageClassifier, data: TrainingExamples,
         movesImages: Bool, seed: UInt64, owner: Owner? = nil
     ) {
-        (self.classifier, self.images, self.movesImages, self.seed) = (classifier, images, movesImages, seed)
+        (self.classifier, self.data, self.movesImages, self.seed) = (classifier, data, movesImages, seed)
         goal = .steps(count: configuration.steps)
         (microbatches, batch) = (configuration.microbatches, configuration.batch)
         networks = [

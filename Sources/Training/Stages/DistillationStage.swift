@@ -14,7 +14,7 @@ package final class DistillationStage: TrainingStage {
     package let checkpointInterval: Int
     package let networks: [TrainedNetwork]
     /// False in a benchmark, whose random numbers may lie where somebody's features are not defined.
-    package var hasRealImages = true
+    package var hasRealExamples = true
 
     private static let student = 0
     private static let critic = 1
@@ -28,7 +28,7 @@ package final class DistillationStage: TrainingStage {
     private let configuration: DistillationConfiguration
     private let step: DistillationStep
     private let weights: DistillationStep.Networks
-    package let images: TrainingImages
+    package let data: TrainingExamples
     private let classes: Int
     private let seed: UInt64
     private let regression: Regression?
@@ -43,9 +43,9 @@ package final class DistillationStage: TrainingStage {
     /// The targets of the regression loss, and the distance between them and the student's images.
     package struct Regression {
         package let pairs: TeacherPairs
-        package let distance: ImageDistance
+        package let distance: SampleDistance
 
-        package init(pairs: TeacherPairs, distance: @escaping ImageDistance) {
+        package init(pairs: TeacherPairs, distance: @escaping SampleDistance) {
             (self.pairs, self.distance) = (pairs, distance)
         }
     }
@@ -63,7 +63,7 @@ package final class DistillationStage: TrainingStage {
     package init(
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
-        images: TrainingImages,
+        data: TrainingExamples,
         regression: Regression? = nil, inputs: LossInputs? = nil,
         evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
@@ -71,7 +71,7 @@ package final class DistillationStage: TrainingStage {
         (self.configuration, self.evaluated, self.regression) = (configuration, evaluated, regression)
         let inputs = inputs ?? LossInputs(configuration, seed: seed)
         (observables, shares) = (inputs.observables, GradientShares(configuration, observables: inputs.observables))
-        (self.images, self.classes, self.seed) = (images, classes, seed)
+        (self.data, self.classes, self.seed) = (data, classes, seed)
         goal = .studentUpdates(
             count: configuration.studentUpdates, ratio: configuration.ratio.first,
             criticWarmup: configuration.criticWarmupUpdates,
@@ -192,7 +192,7 @@ package final class DistillationStage: TrainingStage {
         if network == Self.critic { return trainCritic(own.turn, images: images, gradient: gradient) }
         own.images = images
         let loss = withStatistics[network - Self.critic - 1]
-        if let fault = loss.propose(gradient, samples: images, own.turn), hasRealImages {
+        if let fault = loss.propose(gradient, samples: images, own.turn), hasRealExamples {
             throw DataMismatch(found: fault.found, wanted: fault.wanted, cure: fault.cure)
         }
         return [:]
@@ -220,16 +220,16 @@ package final class DistillationStage: TrainingStage {
                 pairs, weights.student, weight: Float(configuration.regressionWeight), distance: regression.distance,
                 gradient: gradient)
         }
-        let (made, real): (ImageStatistics, ImageStatistics) =
-            if let deviation = images.source.standardisedDeviation {
-                (ImageStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
+        let (made, real): (SampleStatistics, SampleStatistics) =
+            if let deviation = data.source.standardisedDeviation {
+                (SampleStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))
             } else if step.denoiser.mask != nil {
                 (
-                    ImageStatistics(arrays: result.images, batch: batch),
-                    ImageStatistics(arrays: draws.realImages, batch: batch)
+                    SampleStatistics(arrays: result.images, batch: batch),
+                    SampleStatistics(arrays: draws.realExamples, batch: batch)
                 )
             } else {
-                (result.observation.images, images.source.hasImages ? ImageStatistics(draws.realImages) : .latents)
+                (result.observation.images, data.source.hasImages ? SampleStatistics(draws.realExamples) : .latents)
             }
         for metric in observed { metrics[metric.rawValue] = metric.value(result.observation, made: made, real: real) }
         metrics[StudentMetric.contrast.rawValue]? *= contrastWeight(ofCall: call, step: turn.step)
@@ -309,7 +309,7 @@ package final class DistillationStage: TrainingStage {
             known, ofExamples: real, weights.teacher, seed: seed, step: index, firstSample: first)
         let draws = DistillationDraws(
             configuration, schedule: step.denoiser.schedule, imageShape: real.shape, classes: classes, seed: seed,
-            step: index, firstSample: first, realImages: real, realCondition: condition,
+            step: index, firstSample: first, realExamples: real, realCondition: condition,
             updatesStudent: kind == .criticAndStudent)
         return Microbatch(turn: Turn(step: index, firstSample: first, draws: draws), kind: kind)
     }
@@ -318,7 +318,7 @@ package final class DistillationStage: TrainingStage {
 extension StudentMetric {
     /// The value of the metric at a student update. `made` belongs to the student's images, `real` to as many real ones. NaN if the update does not
     /// measure it.
-    fileprivate func value(_ observation: StudentObservation, made: ImageStatistics, real: ImageStatistics) -> Float {
+    fileprivate func value(_ observation: StudentObservation, made: SampleStatistics, real: SampleStatistics) -> Float {
         switch self {
         case .brightness: made.brightness
         case .dataBrightness: real.brightness

@@ -19,27 +19,27 @@ package final class ImitationStage: TrainingStage {
     package let batch: Int
     package let checkpointInterval: Int
     package let networks: [TrainedNetwork]
-    package let images: TrainingImages
+    package let data: TrainingExamples
 
     private let step: DistillationStep
     private let teacher: FrozenTeacher, sampler: any TeacherSampler
     private let settings: ImitationConfiguration
-    private let distance: ImageDistance
+    private let distance: SampleDistance
     private let seed: UInt64
     /// The pairs in use, by their first sample. They follow from it, so a restart makes them again.
-    private var pairs: [Int: NoiseImagePairs] = [:]
+    private var pairs: [Int: NoiseSamplePairs] = [:]
 
     private static let batchesInTurn = ImitationConfiguration.batchesInTurn
 
     /// The student starts from `trained`, the weights of the teacher's network.
     init(
         _ configuration: RunConfiguration, denoiser: Denoiser, trained: NetworkWeights, precision: ElementType,
-        images: TrainingImages, seed: UInt64, owner: Owner?
+        data: TrainingExamples, seed: UInt64, owner: Owner?
     ) {
         let (settings, distil) = (configuration.imitate, configuration.distil)
         (goal, checkpointInterval) = (.steps(count: settings.steps), settings.checkpointEverySteps)
         (microbatches, batch) = (distil.microbatches, distil.batch)
-        (self.images, self.seed, self.settings, sampler) = (images, seed, settings, configuration.imitationSampler)
+        (self.data, self.seed, self.settings, sampler) = (data, seed, settings, configuration.imitationSampler)
         teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
         step = DistillationStep(denoiser, distil)
         let network = configuration.network
@@ -74,8 +74,8 @@ package final class ImitationStage: TrainingStage {
         ]
     }
 
-    private func makePairs(first: Int, number: Int, microbatch: Int) throws -> NoiseImagePairs {
-        let (real, known) = try images.batch(first: first, count: microbatchSize)
+    private func makePairs(first: Int, number: Int, microbatch: Int) throws -> NoiseSamplePairs {
+        let (real, known) = try data.batch(first: first, count: microbatchSize)
         let sigmas = step.sampler.sigmas
         let call = DistillationDraws.call(among: sigmas.indices, microbatch: microbatch, start: number)
         var input = RandomStream(seed: seed, purpose: .pairNoise).normal(real.shape, step: 1, firstSample: first)
@@ -84,7 +84,7 @@ package final class ImitationStage: TrainingStage {
             teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigmas[call]] : []
         ) { input = $0 }
         let targets = settings.clipsSamples ? teacher.clipped(made, condition) : made
-        return NoiseImagePairs(call: call, noise: input, images: targets, condition: condition)
+        return NoiseSamplePairs(call: call, noise: input, images: targets, condition: condition)
     }
 
     /// It reads only the conditions of examples, and only now and then.

@@ -38,37 +38,37 @@ package struct StageFactory {
     package func teacher(_ examples: any ExampleSource, described: [[Float]] = []) -> TeacherStage {
         TeacherStage(
             configuration.teacher, denoiser: denoiser, precision: precision.teacher,
-            images: TrainingImages(examples, seed: seed), described: described, seed: seed, owner: owner)
+            data: TrainingExamples(examples, seed: seed), described: described, seed: seed, owner: owner)
     }
 
     /// With so many, the true frequency of a cluster is within about a tenth of the intended one.
     private static let examplesForEachCluster = 128
 
     /// The examples to which the network's clusters are fitted; none if it has no clusters. Throws: if the data cannot be read.
-    package func describedForClusters(_ images: TrainingImages) throws -> [[Float]] {
+    package func describedForClusters(_ data: TrainingExamples) throws -> [[Float]] {
         guard let clusters = denoiser.clusters else { return [] }
-        let count = min(images.count, Self.examplesForEachCluster * clusters.count)
+        let count = min(data.count, Self.examplesForEachCluster * clusters.count)
         return try stride(from: 0, to: count, by: clusters.count).flatMap {
-            clusters.descriptions(of: try images.batch(first: $0, count: min(clusters.count, count - $0)).images)
+            clusters.descriptions(of: try data.batch(first: $0, count: min(clusters.count, count - $0)).examples)
         }
     }
 
     /// `images` are those that it may learn.
-    package func classifier(_ images: TrainingImages) -> ClassifierStage {
+    package func classifier(_ data: TrainingExamples) -> ClassifierStage {
         let network = configuration.network
         return ClassifierStage(
             configuration.classifier,
             classifier: ImageClassifier(
                 resolution: network.resolution, width: network.imageWidth, imageChannels: network.imageChannels,
                 classes: network.classes),
-            images: images, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
+            data: data, movesImages: configuration.data.autoencoder.isEmpty, seed: seed, owner: owner)
     }
 
     /// `trained` are the weights of the teacher's network.
     package func imitation(of trained: NetworkWeights, _ examples: any ExampleSource) -> ImitationStage {
         ImitationStage(
             configuration, denoiser: denoiser, trained: trained, precision: precision.student,
-            images: TrainingImages(examples, seed: studentSeed), seed: studentSeed, owner: owner)
+            data: TrainingExamples(examples, seed: studentSeed), seed: studentSeed, owner: owner)
     }
 
     /// `start` is the result of ``imitation(of:_:)``, if the run has that stage. Throws: if the data cannot be read.
@@ -76,16 +76,16 @@ package struct StageFactory {
         of trained: NetworkWeights, from start: NetworkWeights? = nil, _ examples: any ExampleSource,
         regression: DistillationStage.Regression? = nil
     ) throws -> DistillationStage {
-        let images = TrainingImages(examples, seed: studentSeed)
+        let data = TrainingExamples(examples, seed: studentSeed)
         var inputs = LossInputs(configuration.distil, seed: studentSeed)
         (inputs.labelCount, inputs.numberCount) = (configuration.network.labelCount, configuration.network.numberCount)
         if configuration.distil.usesObservables || configuration.distil.keepsBest {
-            inputs.observables = try realObservables(images, teacher: trained)
+            inputs.observables = try realObservables(data, teacher: trained)
         }
-        if configuration.distil.featureShare > 0 { inputs.features = try features(images) }
+        if configuration.distil.featureShare > 0 { inputs.features = try features(data) }
         return DistillationStage(
             configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
-            classes: configuration.network.trainedLabelCount, images: images, regression: regression, inputs: inputs,
+            classes: configuration.network.trainedLabelCount, data: data, regression: regression, inputs: inputs,
             evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
     }
 
@@ -109,8 +109,8 @@ package struct StageFactory {
     }
 
     /// The way from the networks' numbers to examples as `distil.features` reads them.
-    func decodingForOwner(_ images: TrainingImages, _ decoder: TinyAutoencoder?) throws -> (Variable) -> Variable {
-        if let decoding = try kind.decodingToUnits(of: images.source) {
+    func decodingForOwner(_ data: TrainingExamples, _ decoder: TinyAutoencoder?) throws -> (Variable) -> Variable {
+        if let decoding = try kind.decodingToUnits(of: data.source) {
             return { Observation.ofSamples($0) { example, _ in decoding(example) } }
         }
         let shades = configuration.network.learntShades
@@ -118,18 +118,18 @@ package struct StageFactory {
         return { reorderAxes(decoder?.pictures(of: $0) ?? shades?.pictures(of: $0) ?? $0, [2, 0, 1]) }
     }
 
-    private func features(_ images: TrainingImages) throws -> any FrozenFeatures {
+    private func features(_ data: TrainingExamples) throws -> any FrozenFeatures {
         let decoder = try configuration.loadFeatureDecoder()
         guard configuration.distil.features.isEmpty else {
             return DecodedFeatures(
-                try FeatureGraph(path: configuration.distil.features), decode: try decodingForOwner(images, decoder))
+                try FeatureGraph(path: configuration.distil.features), decode: try decodingForOwner(data, decoder))
         }
-        let observables = observables ?? kind.observables(of: images.source, sample: [])
+        let observables = observables ?? kind.observables(of: data.source, sample: [])
         func decoded(_ examples: Variable) -> Variable {
             decoder?.pictures(of: examples)
                 ?? Observation.ofSamples(examples) { example, _ in observables.decoded(example) }
         }
-        let sample = try images.sample(mostValues: decoder == nil ? 1 << 20 : 1 << 16).batch.images
+        let sample = try data.sample(mostValues: decoder == nil ? 1 << 20 : 1 << 16).batch.examples
         let values = (0..<sample.shape[0]).flatMap { decoded(Variable(sample.samples($0..<$0 + 1))).value.elements }
         let network = try ResNetFeatures(configuration.shapeForFeatures, sample: Tensor(values, Shape(values.count)))
         return DecodedFeatures(network, decode: decoded)
@@ -137,16 +137,16 @@ package struct StageFactory {
 
     private static let mostObservedNumbers = 1 << 23, mostObservedExamples = 1 << 16, mostObservedClasses = 100
 
-    private func realObservables(_ images: TrainingImages, teacher: NetworkWeights) throws -> RealObservables {
-        let (network, size) = (configuration.network, images.source.elementCount)
+    private func realObservables(_ data: TrainingExamples, teacher: NetworkWeights) throws -> RealObservables {
+        let (network, size) = (configuration.network, data.source.elementCount)
         let count = min(
             Self.mostObservedExamples, max(256, Self.mostObservedNumbers / size),
             configuration.mostSampledExamples(width: size + network.numberCount))
-        let (examples, known) = try images.sample(mostValues: count * size).batch
+        let (examples, known) = try data.sample(mostValues: count * size).batch
         let condition = denoiser.condition(known, ofExamples: examples, teacher, seed: seed)
         let sample = (0..<min(32, condition.count)).map { examples.samples($0..<$0 + 1).elements }
         return RealObservables(
-            observables ?? kind.observables(of: images.source, sample: sample), examples: examples,
+            observables ?? kind.observables(of: data.source, sample: sample), examples: examples,
             condition,
             classes: network.labelCount <= Self.mostObservedClasses ? network.labelCount : 0)
     }

@@ -15,16 +15,16 @@ package final class TeacherStage: TrainingStage {
     package let networks: [TrainedNetwork]
 
     private let denoiser: Denoiser
-    package let images: TrainingImages
+    package let data: TrainingExamples
     private let configuration: TeacherConfiguration
     private let seed: UInt64
 
     /// A network's clusters are fitted to the examples that are `described`. Without any, each example gets a random cluster.
     package init(
         _ configuration: TeacherConfiguration, denoiser: Denoiser, precision: ElementType = .float32,
-        images: TrainingImages, described: [[Float]] = [], seed: UInt64, owner: Owner? = nil
+        data: TrainingExamples, described: [[Float]] = [], seed: UInt64, owner: Owner? = nil
     ) {
-        (self.configuration, self.denoiser, self.images, self.seed) = (configuration, denoiser, images, seed)
+        (self.configuration, self.denoiser, self.data, self.seed) = (configuration, denoiser, data, seed)
         goal = .steps(count: configuration.steps)
         (microbatches, batch) = (configuration.microbatches, configuration.batch)
         checkpointInterval = configuration.checkpointEverySteps

@@ -42,7 +42,7 @@ package struct TeacherTrial {
 
     private let denoiser: Denoiser
     private let weights: NetworkWeights
-    private let images: LabelledImages
+    private let images: LabelledExamples
     private let order: SampleOrder
     private let seed: UInt64
     /// Images that are tried, and how many go through the network at a time.
@@ -54,7 +54,7 @@ package struct TeacherTrial {
 
     /// The teacher will be tried on the first images of the run's order: `fewest` of them, or more if they are tiny. Each large
     /// image takes seconds, so only 8 of these are tried.
-    package init(_ teacher: FrozenTeacher, _ images: LabelledImages, seed: UInt64, batch: Int, fewest: Int = 128) {
+    package init(_ teacher: FrozenTeacher, _ images: LabelledExamples, seed: UInt64, batch: Int, fewest: Int = 128) {
         (denoiser, weights) = (teacher.denoiser, teacher.weights)
         (self.images, self.seed, self.batch) = (images, seed, batch)
         order = SampleOrder(seed: seed, count: images.count)
@@ -124,7 +124,7 @@ extension FrozenTeacher {
     /// The quantity that the network really predicts. Nil if it is the assumed one, or if the teacher is no better with
     /// another.
     package func otherPrediction(
-        on images: LabelledImages, sigmas: [Float], seed: UInt64, batch: Int, fewest: Int = 128
+        on images: LabelledExamples, sigmas: [Float], seed: UInt64, batch: Int, fewest: Int = 128
     ) -> Prediction? {
         let assumed = denoiser.preconditioning
         let others: [Prediction: Prediction] = [.epsilon: .v, .v: .epsilon]

@@ -74,7 +74,7 @@ package protocol TrainingStage: AnyObject {
     /// What it trains.
     var networks: [TrainedNetwork] { get }
     /// What it learns from.
-    var images: TrainingImages { get }
+    var data: TrainingExamples { get }
 
     /// The networks, by index, that a step of this kind updates, in order. A gradient must not read a network that the step
     /// has updated before, unless it is that network's follower: the update may still be under way.
@@ -119,14 +119,14 @@ extension TrainingStage {
     var microbatchSize: Int { batch / microbatches }
 
     /// The images of a microbatch of a step, and what is known about them.
-    func examples(step: Int, microbatch: Int) throws -> (images: Tensor, condition: Condition) {
-        try images.batch(first: step * batch + microbatch * microbatchSize, count: microbatchSize)
+    func examples(step: Int, microbatch: Int) throws -> (examples: Tensor, condition: Condition) {
+        try data.batch(first: step * batch + microbatch * microbatchSize, count: microbatchSize)
     }
 
     /// Begins to read the images of some microbatches of the next step.
     func readAhead(step: Int, microbatches: some Sequence<Int>) {
         guard readsEachBatch else { return }
-        images.readAhead(
+        data.readAhead(
             microbatches.map { microbatch in
                 let first = step * batch + microbatch * microbatchSize
                 return first..<first + microbatchSize

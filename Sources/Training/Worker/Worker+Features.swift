@@ -12,15 +12,15 @@ extension Worker {
     /// does it, before the first checkpoint of the distillation.
     ///
     /// Throws: if an output or its gradient is not finite.
-    func tryOwnFeatures(_ images: TrainingImages, _ factory: StageFactory) throws {
+    func tryOwnFeatures(_ data: TrainingExamples, _ factory: StageFactory) throws {
         guard let lead, !configuration.distil.features.isEmpty,
             try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty
         else { return }
         let graph = try FeatureGraph(path: configuration.distil.features)
         let decoder = try configuration.loadFeatureDecoder()
-        let mostValues = min(decoder == nil ? 1 << 16 : 1 << 14, 256 * images.source.elementCount)
-        let sample = try images.sample(mostValues: mostValues).batch.images
-        let examples = try factory.decodingForOwner(images, decoder)(Variable(sample)).value
+        let mostValues = min(decoder == nil ? 1 << 16 : 1 << 14, 256 * data.source.elementCount)
+        let sample = try data.sample(mostValues: mostValues).batch.examples
+        let examples = try factory.decodingForOwner(data, decoder)(Variable(sample)).value
         for (output, effect) in graph.effects(on: examples).enumerated() {
             let name = "distil.features: " + (graph.layers.count > 1 ? "output \(output + 1)" : "the output")
             switch effect {

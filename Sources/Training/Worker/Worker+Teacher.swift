@@ -26,15 +26,15 @@ extension Worker {
 
     /// Tells people before a long training if a given teacher cannot be right. Only rank 0 tries it, before the first
     /// checkpoint of the distillation.
-    func tryTeacher(_ teacher: FrozenTeacher, _ images: TrainingImages) throws {
+    func tryTeacher(_ teacher: FrozenTeacher, _ data: TrainingExamples) throws {
         guard let lead, try folder.checkpoints(of: RunStage.distil.rawValue).publishedSteps().isEmpty else { return }
         try configuration.teacher.model?.checkWeightsAreFinite()
-        guard images.source.hasImages, !configuration.checksConvention else { return }
+        guard data.source.hasImages, !configuration.checksConvention else { return }
         let (seed, settings) = (configuration.run.seed, configuration.distil)
         let batch = settings.batch / settings.microbatches
         // A few images at two levels are enough to notice a gross fault.
         let (sigmas, fewest) = (teacher.denoiser.schedule.sigmas([400, 600].map { min($0, settings.maxIndex) }), 16)
-        let sample = try images.sample(mostValues: 1 << 20)
+        let sample = try data.sample(mostValues: 1 << 20)
         let trial = TeacherTrial(teacher, sample, seed: seed, batch: batch, fewest: fewest)
         guard let fault = trial.run(sigmas: sigmas).fault else { return }
         let place = if case .worse(let sigma, _) = fault { " at sigma \(NumberText.figure(Double(sigma)))" } else { "" }

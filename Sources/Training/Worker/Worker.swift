@@ -102,17 +102,17 @@ package final class Worker {
         let isRecorded = try recordNetwork()
         defer { if !isRecorded { _ = try? recordNetwork() } }
         guard plan.names != [RunStage.prepare.rawValue] else { return .finished }
-        let images = TrainingImages(examples, seed: seed)
+        let data = TrainingExamples(examples, seed: seed)
         let precision = try agreedPrecision()
         reportPlacement(precision)
         let factory = StageFactory(kind, precision: precision, rank: communicator.rank, of: communicator.size)
 
-        try tryOwnFeatures(images, factory)
-        guard let teacher = try trainTeacher(images, precision, factory) else { return .stopped }
+        try tryOwnFeatures(data, factory)
+        guard let teacher = try trainTeacher(data, precision, factory) else { return .stopped }
 
         var measures: PictureMeasures?
         if plan.contains(.classifier) {
-            measures = try trainClassifier(images, factory)
+            measures = try trainClassifier(data, factory)
             guard measures != nil else { return .stopped }
         }
 
@@ -132,14 +132,14 @@ package final class Worker {
 
         let distillation = try factory.distillation(
             of: teacher.trained, from: start.take(), practised,
-            regression: pairs.map { .init(pairs: $0, distance: imageDistance(measures)) })
+            regression: pairs.map { .init(pairs: $0, distance: sampleDistance(measures)) })
         let student = try complete(distillation, bindings: bindings) {
             var watch = Watch(
                 measurement: measures.map {
-                    InLoopMeasurement(of: distillation, measures: $0, examples: images, ranks: sharedWork)
+                    InLoopMeasurement(of: distillation, measures: $0, examples: data, ranks: sharedWork)
                 })
             if configuration.distil.keepsBest, let observables = distillation.observables {
-                watch.best = try BestStudent(of: distillation, observables, learnt: images, ranks: sharedWork)
+                watch.best = try BestStudent(of: distillation, observables, learnt: data, ranks: sharedWork)
             }
             return watch
         }
@@ -151,7 +151,7 @@ package final class Worker {
                 teacherSampler: configuration.teacherSampler)
             try kind.evaluate(
                 EvaluationStage(
-                    job, generators, examples: images, pictureMeasures: measures, ranks: sharedWork, control: control,
+                    job, generators, examples: data, pictureMeasures: measures, ranks: sharedWork, control: control,
                     place: (index(of: RunStage.evaluate.rawValue), stageCount)))
         }
         return .finished
@@ -160,15 +160,15 @@ package final class Worker {
     /// Returns the trained weights, and the teacher that is distilled: these weights or a closed form. Nil if the run was
     /// stopped on the way.
     private func trainTeacher(
-        _ images: TrainingImages, _ precision: PrecisionConfiguration, _ factory: StageFactory
+        _ data: TrainingExamples, _ precision: PrecisionConfiguration, _ factory: StageFactory
     ) throws -> (trained: NetworkWeights, distilled: FrozenTeacher)? {
         var trained: NetworkWeights
         if configuration.teacher.isGiven {
             trained = try givenTeacher(denoiser, precision: precision)
-            try tryTeacher(FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained), images)
+            try tryTeacher(FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained), data)
         } else {
-            let described = try factory.describedForClusters(images)
-            guard let average = try complete(factory.teacher(images.source, described: described)) else { return nil }
+            let described = try factory.describedForClusters(data)
+            guard let average = try complete(factory.teacher(data.source, described: described)) else { return nil }
             trained = average
         }
         trained = try sharedOnMachine(trained)
@@ -176,16 +176,16 @@ package final class Worker {
     }
 
     /// Trains the classifier that measures pictures. Nil if the run was stopped on the way.
-    private func trainClassifier(_ images: TrainingImages, _ factory: StageFactory) throws -> PictureMeasures? {
-        let (training, heldOut) = images.splitForClassifier(seed: seed)
+    private func trainClassifier(_ data: TrainingExamples, _ factory: StageFactory) throws -> PictureMeasures? {
+        let (training, heldOut) = data.splitForClassifier(seed: seed)
         let stage = factory.classifier(training)
         return try complete(stage).map {
-            try PictureMeasures(stage.classifier, $0, data: images, heldOut: heldOut, kind, ranks: sharedWork)
+            try PictureMeasures(stage.classifier, $0, data: data, heldOut: heldOut, kind, ranks: sharedWork)
         }
     }
 
     /// The distance of the regression loss.
-    private func imageDistance(_ measures: PictureMeasures?) -> ImageDistance {
+    private func sampleDistance(_ measures: PictureMeasures?) -> SampleDistance {
         guard let measures, configuration.distil.regressionDistance == .features else { return meanSquaredDistance }
         return { images, targets in
             featureDistance(images, targets) { measures.classifier.features($0, .frozen(measures.weights)) }
@@ -255,7 +255,7 @@ package final class Worker {
             maximumStallShare: configuration.checkpoints.maximumStallShare,
             windowSteps: configuration.coordinator.windowSteps,
             stopAfter: configuration.run.stopAfter > 0 ? configuration.run.stopAfter : nil,
-            batch: stage.batch, epochSamples: stage.images.count, noun: kind.noun)
+            batch: stage.batch, epochSamples: stage.data.count, noun: kind.noun)
     }
 
     func index(of stage: String) -> Int { plan.names.firstIndex(of: stage) ?? 0 }
@@ -328,7 +328,7 @@ package final class Worker {
     /// Draws samples that show the progress of a stage, named after the step of its checkpoint. Does nothing if the kind
     /// of data has no such samples, or if the stage trains no network that draws. Collective.
     private func drawSamples(of stage: some TrainingStage, _ steps: StageSteps, step: Int) throws {
-        guard let (sampler, values) = stage.progress, let sheet = try kind.sampleSheet(of: stage.images.source) else {
+        guard let (sampler, values) = stage.progress, let sheet = try kind.sampleSheet(of: stage.data.source) else {
             return
         }
         let (weights, writer) = (try steps.whole(values, of: 0), SampleWriter(kind: kind))

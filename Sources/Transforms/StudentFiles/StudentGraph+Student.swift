@@ -86,7 +86,7 @@ extension StudentGraph {
         let known = denoiser.clusters?.oneHot(ofNoise: first) ?? drawn?.known ?? encoded
         func output(_ call: Int, _ input: GraphValue) -> GraphValue? {
             let level = form.calls[call].time
-            // The files of an `mlp` keep the bytes that released versions wrote.
+            // The C file of an `mlp` is faster than its trace.
             let mlp = areClasses ? nil : denoiser.backbone as? TimeConditionedMLP
             func own(_ input: GraphValue) -> GraphValue? {
                 mlp?.output(input, noiseLevel: level, conditions: known, weights)

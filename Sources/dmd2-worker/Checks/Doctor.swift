@@ -46,7 +46,7 @@ package struct Doctor {
     }
 
     /// Examines the data. Returns a sample of them, or nil if they cannot be read.
-    private func examineData(_ report: (Finding) -> Void) -> LabelledImages? {
+    private func examineData(_ report: (Finding) -> Void) -> LabelledExamples? {
         let kind = configuration.kind
         do {
             let examples = try configuration.kind.openPreparedData()
@@ -55,7 +55,7 @@ package struct Doctor {
                 return nil
             }
             for finding in kind.findings(on: examples) { report(finding) }
-            let sample = try TrainingImages(examples, seed: seed).sample()
+            let sample = try TrainingExamples(examples, seed: seed).sample()
             report(
                 DataCheck.pixels(
                     sample.pixels, isBounded: kind.valuesAreBounded, sigmaData: configuration.network.sigmaData))
@@ -74,7 +74,7 @@ package struct Doctor {
     }
 
     /// The trained weights of the teacher's network, if there are any.
-    private func examineTeacher(_ images: LabelledImages?, _ report: (Finding) -> Void) -> StoredTeacher? {
+    private func examineTeacher(_ images: LabelledExamples?, _ report: (Finding) -> Void) -> StoredTeacher? {
         let name = "teacher"
         if let teacherProblem {
             report(Finding(.failed, name, "\(teacherProblem)"))

@@ -122,7 +122,7 @@ package enum ZeroGradientCheck {
         let shape = denoiser.shape(images)
         let draws = DistillationDraws(
             settings, schedule: denoiser.schedule, imageShape: shape, classes: classes, seed: seed, step: 0,
-            firstSample: 0, realImages: Tensor(repeating: 0, shape),
+            firstSample: 0, realExamples: Tensor(repeating: 0, shape),
             realCondition: denoiser.backbone.exampleCondition(count: images), updatesStudent: true)
         let result = step.studentGradient(
             draws, .init(teacher: teacher, student: teacher, critic: critic),

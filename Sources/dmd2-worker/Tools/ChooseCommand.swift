@@ -4,10 +4,10 @@ import DMDCoordination
 import DMDDiffusion
 import DMDFiles
 import DMDForecasts
-import DMDRecipe
 import DMDRules
 import DMDRuns
 import DMDTraining
+import DMDTuning
 import Foundation
 
 /// `dmd2-worker choose` gives `dmd2` the settings for some data and minutes. People do not call it. See ``ChosenRun``.
@@ -48,7 +48,7 @@ struct ChooseCommand: ParsableCommand {
         }
     }
 
-    private var givenKeys: Set<String> { Recipe.keys(of: overrides.assignments) }
+    private var givenKeys: Set<String> { Tuning.keys(of: overrides.assignments) }
 
     func run() throws { try WorkerAnswer.print(choose) }
 
@@ -63,7 +63,7 @@ struct ChooseCommand: ParsableCommand {
             }
             return try continuation(of: RunFolderLayout(source), minutes: minutes, overrides: [])
         }
-        let layout = RunFolderLayout(try Recipe.draft(source: source, overrides: overrides.assignments).run.folder)
+        let layout = RunFolderLayout(try Tuning.draft(source: source, overrides: overrides.assignments).run.folder)
         if forRun, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
             // The run refuses other data.
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
@@ -72,14 +72,14 @@ struct ChooseCommand: ParsableCommand {
         if StandardError.isTerminal {
             StandardError.write(line: "timing the networks; a large one takes minutes", from: "dmd2")
         }
-        let recipe = try Recipe(
+        let tuning = try Tuning(
             source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)
         let record = Record(
-            minutes: minutes, studentUpdates: recipe.run.distil.studentUpdates,
-            secondsPerStudentUpdate: recipe.pace.distil, givenKeys: givenKeys.sorted(), expected: recipe.expected)
-        let json = try JSONEncoder().encode(FullRecord(record: record, fingerprint: recipe.fingerprint))
-        let choices = RunChoices(configuration: recipe.yaml, budget: String(decoding: json, as: UTF8.self))
-        return ChosenRun(.new(choices), notes: recipe.notes, expected: record.expected)
+            minutes: minutes, studentUpdates: tuning.run.distil.studentUpdates,
+            secondsPerStudentUpdate: tuning.pace.distil, givenKeys: givenKeys.sorted(), expected: tuning.expected)
+        let json = try JSONEncoder().encode(FullRecord(record: record, fingerprint: tuning.fingerprint))
+        let choices = RunChoices(configuration: tuning.yaml, budget: String(decoding: json, as: UTF8.self))
+        return ChosenRun(.new(choices), notes: tuning.notes, expected: record.expected)
     }
 
     /// The run in a folder goes on. Minutes beyond those of its first start go to the student.

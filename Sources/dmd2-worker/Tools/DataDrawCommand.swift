@@ -6,9 +6,9 @@ import DMDDiffusion
 import DMDExport
 import DMDFiles
 import DMDJobs
-import DMDRecipe
 import DMDRuns
 import DMDTraining
+import DMDTuning
 
 /// Writes ``DrawnData``.
 struct DataDrawCommand: ParsableCommand {
@@ -51,9 +51,9 @@ struct DataDrawCommand: ParsableCommand {
     }
 
     func run() throws {
-        var draft = try Recipe.draft(
+        var draft = try Tuning.draft(
             source: conditions ?? teacher, overrides: ["teacher.weights=\(teacher.yaml)"] + overrides.assignments)
-        let given = Recipe.keys(of: overrides.assignments)
+        let given = Tuning.keys(of: overrides.assignments)
         // No data would show a wrong guess.
         guard given.contains("network.prediction") else {
             throw CommandFailure(.usage, "say what the teacher predicts, such as --set network.prediction=epsilon")

@@ -93,7 +93,7 @@ private func optimal(_ x: Float, mean: Double, variance: Double, sigma: Float) -
         (configuration.ganWeight, configuration.criticGanWeight) = (0, 0)
         return DistillationDraws(
             configuration, schedule: .karras, imageShape: shape, classes: 1, seed: 5, step: step, firstSample: 0,
-            realImages: normal(0), realCondition: condition, updatesStudent: updatesStudent)
+            realExamples: normal(0), realCondition: condition, updatesStudent: updatesStudent)
     }
 
     @Test("A step with a closed-form teacher takes its denoised images from there")

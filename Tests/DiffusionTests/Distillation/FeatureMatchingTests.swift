@@ -34,7 +34,7 @@ struct FeatureMatchingTests {
                 let change = Tensor(repeating: 0, matching.moments.values.shape)
                 matching.propose(
                     change, generated: [points(normals, seed: 1, step: step)], call: untrainedCalls + call,
-                    realImages: points(step < 4 ? real : [(.nan, 1), (.nan, 1)], seed: 2, step: step),
+                    realExamples: points(step < 4 ? real : [(.nan, 1), (.nan, 1)], seed: 2, step: step),
                     unknown(Self.batch), step: step,
                     firstSample: 0)
                 return change.elements
@@ -79,7 +79,7 @@ struct FeatureMatchingTests {
             let change = Tensor(repeating: 0, loss.moments.values.shape)
             let rows = loss.rows(of: clusters(drawn, seed: 1, step: step), condition(asked), step: step, firstSample: 0)
             loss.propose(
-                change, generated: rows, call: 0, realImages: clusters(asked, seed: 2, step: step), condition(asked),
+                change, generated: rows, call: 0, realExamples: clusters(asked, seed: 2, step: step), condition(asked),
                 step: step, firstSample: 0)
             for index in 0..<change.count { loss.moments.values.pointer[index] += change.pointer[index] }
         }

@@ -95,7 +95,7 @@ final class Fixture {
         let (noise, real) = try (images(prefix + "z"), images(prefix + "real_image"))
         return try DistillationDraws(
             student: .rollout([noise]), condition: condition(prefix + "labels", count: noise.shape[0]),
-            realImages: real, realCondition: condition(prefix + "real_labels", count: real.shape[0]),
+            realExamples: real, realCondition: condition(prefix + "real_labels", count: real.shape[0]),
             matching: draw("dm"), studentGAN: draw("student_gan"), critic: critic, realGAN: draw("real_gan"),
             fakeGAN: draw("fake_gan"))
     }

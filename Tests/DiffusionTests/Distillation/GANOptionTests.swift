@@ -86,7 +86,7 @@ struct GANOptionTests {
             names.isSuperset(of: ["head.8x8.0.weight", "head.8x8.6.weight", "head.4x4.0.weight", "head.4x4.3.weight"]))
 
         let weights = NetworkWeights(several.layout, seed: 6)
-        let x = Self.draws { _ in }.realImages
+        let x = Self.draws { _ in }.realExamples
         func logits(_ weights: NetworkWeights) -> [Float] {
             several.logits(
                 Variable(x), sigma: [1, 1, 1, 1], condition: Condition(labels: [0, 1, 2, 3]), .frozen(weights)
@@ -126,7 +126,7 @@ struct GANOptionTests {
         let (standard, listed) = (
             CriticNetwork(denoiser), CriticNetwork(denoiser, features: denoiser.backbone.features.suffix(1))
         )
-        let x = Self.draws { _ in }.realImages
+        let x = Self.draws { _ in }.realExamples
         let shared = [standard, listed].map { critic in
             critic.logits(
                 Variable(x), sigma: [1, 1, 1, 1], condition: Condition(labels: [0, 1, 2, 3]),

@@ -93,11 +93,11 @@ struct MultiStepTests {
     }
 
     @Test("The student's input depends on the real images with noised data, but not with backward simulation")
-    func realImages() throws {
+    func realExamples() throws {
         func changed(_ configuration: DistillationConfiguration, call: Int) throws -> Bool {
             let tiny = TinyNetworks(configuration, step: try Self.step(training: call, configuration))
             var other = tiny.draws
-            other.realImages = Tensor(repeating: 0.5, other.realImages.shape)
+            other.realExamples = Tensor(repeating: 0.5, other.realExamples.shape)
             return tiny.step.studentInput(other, tiny.networks.student).elements
                 != tiny.step.studentInput(tiny.draws, tiny.networks.student).elements
         }
@@ -116,7 +116,7 @@ struct MultiStepTests {
         let input = tiny.step.studentInput(tiny.draws, tiny.networks.student).elements
         for (index, value) in input.enumerated() {
             // One rounding of numbers below 8.
-            #expect(abs(value - (tiny.draws.realImages.elements[index] + 1.2 * noise[index])) <= 1e-6)
+            #expect(abs(value - (tiny.draws.realExamples.elements[index] + 1.2 * noise[index])) <= 1e-6)
         }
     }
 
@@ -166,7 +166,7 @@ struct MultiStepTests {
         func answers(_ call: Int?) -> [Float] {
             let denoiser = call.map(critic.denoiser(ofCall:)) ?? critic.denoiser
             let (sigma, condition) = ([Float](repeating: 1, count: 4), tiny.draws.condition)
-            let images = Variable(tiny.draws.realImages)
+            let images = Variable(tiny.draws.realExamples)
             return denoiser(images, sigma: sigma, condition: condition, .frozen(weights)).value.elements
                 + critic.logits(images, sigma: sigma, condition: condition, call: call ?? 0, .frozen(weights)).value
                 .elements

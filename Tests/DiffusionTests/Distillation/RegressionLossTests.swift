@@ -8,9 +8,9 @@ struct RegressionLossTests {
         RandomStream(seed: 21, purpose: .evaluationNoise).normal(shape, step: step, firstSample: 0)
     }
 
-    private static func pairs(call: Int) -> NoiseImagePairs {
+    private static func pairs(call: Int) -> NoiseSamplePairs {
         let shape = Shape(TinyNetworks.batch, 8, 8, 1)
-        return NoiseImagePairs(
+        return NoiseSamplePairs(
             call: call, noise: random(shape, 0), images: random(shape, 1), condition: Condition(labels: [3, 1, 4, 1]))
     }
 

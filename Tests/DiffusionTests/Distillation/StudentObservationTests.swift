@@ -13,7 +13,7 @@ import Testing
     @Test("Brightness and contrast equal the values that were computed by hand")
     func statistics() {
         // Brightness 0 and 0.5; contrast 1 and 0.5.
-        let found = ImageStatistics(images([1, -1, 1, -1, 1, 0, 1, 0]))
+        let found = SampleStatistics(images([1, -1, 1, -1, 1, 0, 1, 0]))
         #expect(found.brightness == 0.25)
         #expect(found.brightnessSquare == 0.125)
         #expect(found.contrast == 0.75)

@@ -48,11 +48,11 @@ struct TinyNetworks {
         updatesStudent: Bool = true, numbers: (Int) -> [Float] = { _ in [] }
     ) -> DistillationDraws {
         let shape = Denoiser(Self.configuration).shape(samples.count)
-        let realImages = RandomStream(seed: 4, purpose: .teacherNoise).normal(
+        let realExamples = RandomStream(seed: 4, purpose: .teacherNoise).normal(
             shape, step: 0, firstSample: samples.lowerBound)
         return DistillationDraws(
             configuration, schedule: .karras, imageShape: shape, classes: classes, seed: 5, step: step,
-            firstSample: samples.lowerBound, realImages: realImages,
+            firstSample: samples.lowerBound, realExamples: realExamples,
             realCondition: Condition(labels: samples.map { $0 % classes }, numbers: samples.map(numbers)),
             updatesStudent: updatesStudent)
     }

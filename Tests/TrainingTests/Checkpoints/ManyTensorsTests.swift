@@ -18,7 +18,8 @@ private final class ManyTensors: TrainingStage {
     let name = "teacher"
     let goal = StageDeclaration.Goal.steps(count: 1)
     let (microbatches, batch, checkpointInterval) = (8, 8, 1)
-    let images = TrainingImages(LabelledImages(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
+    let data = TrainingExamples(
+        LabelledExamples(pixels: [0], labels: [0], shape: ExampleShape(arraySizes: [1])), seed: 1)
     let networks: [TrainedNetwork]
 
     init(_ tensorCount: Int, seed: UInt64, owner: Owner? = nil) {

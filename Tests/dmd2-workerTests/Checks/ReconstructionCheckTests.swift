@@ -14,9 +14,9 @@ struct ReconstructionCheckTests {
     private static let sigmas: [Float] = [0.003, 0.05, 0.3, 2.5, 20]
 
     /// Points of the eight modes, whose optimal denoiser is a closed form.
-    private static func points() -> LabelledImages {
+    private static func points() -> LabelledExamples {
         let (mixture, count) = (GaussianMixture.eightModes, 2048)
-        return LabelledImages(
+        return LabelledExamples(
             pixels: mixture.points(count, seed: 3, set: 0), labels: [Int](repeating: 0, count: count),
             shape: ExampleShape(arraySizes: [2]))
     }
@@ -26,7 +26,8 @@ struct ReconstructionCheckTests {
         return FrozenTeacher(denoiser: denoiser, weights: NetworkWeights(denoiser.layout))
     }
 
-    private static func finding(_ teacher: FrozenTeacher, _ images: LabelledImages, isComplete: Bool = true) -> Finding
+    private static func finding(_ teacher: FrozenTeacher, _ images: LabelledExamples, isComplete: Bool = true)
+        -> Finding
     {
         TeacherTrial(teacher, images, seed: 1, batch: 64)
             .finding(sigmas: sigmas, whose: "teacher", isComplete: isComplete)

@@ -6,7 +6,7 @@ import Foundation
 import Synchronization
 
 /// Gives the stages their batches. It decides which example each sample of each step is.
-package struct TrainingImages: Sendable {
+package struct TrainingExamples: Sendable {
     package let source: any ExampleSource
     private let order: SampleOrder
     /// The examples that the stages get, or nil for all.
@@ -24,7 +24,7 @@ package struct TrainingImages: Sendable {
     package var count: Int { order.count }
 
     /// Returns the samples `first..<first + count` of the run's endless sequence. Each epoch has every image once.
-    package func batch(first: Int, count: Int) throws(DatasetError) -> (images: Tensor, condition: Condition) {
+    package func batch(first: Int, count: Int) throws(DatasetError) -> (examples: Tensor, condition: Condition) {
         let samples = first..<first + count
         if let examples = try ahead.take(samples) { return examples.batch }
         return try source.examples(indices(samples)).batch
@@ -36,25 +36,25 @@ package struct TrainingImages: Sendable {
     }
 
     /// Returns the examples with these indices in the data set.
-    package func gather(_ indices: [Int]) throws(DatasetError) -> (images: Tensor, condition: Condition) {
+    package func gather(_ indices: [Int]) throws(DatasetError) -> (examples: Tensor, condition: Condition) {
         try source.examples(indices).batch
     }
 
     /// Returns all images of the data set, in their own order. If these have more than `mostValues` values, returns
     /// only as many as fit, in the order of the seed.
-    package func sample(mostValues: Int = 1 << 24) throws(DatasetError) -> LabelledImages {
+    package func sample(mostValues: Int = 1 << 24) throws(DatasetError) -> LabelledExamples {
         let most = max(1, mostValues / source.elementCount)
         return try source.examples(count <= most ? members ?? Array(0..<count) : indices(0..<most))
     }
 
     /// Splits the images for the classifier. It learns `training`, and is tested with `heldOut`, which is one image in
     /// five. It learns an image of each class, even if the class has only one.
-    package func splitForClassifier(seed: UInt64) -> (training: TrainingImages, heldOut: [Int]) {
+    package func splitForClassifier(seed: UInt64) -> (training: TrainingExamples, heldOut: [Int]) {
         let (split, labels) = (HeldOutSplit(count: source.count, seed: seed), source.labels)
         var learnt = Set(split.training.map { labels[$0] })
         let moved = Set(split.heldOut.filter { learnt.insert(labels[$0]).inserted })
         return (
-            TrainingImages(source, seed: seed, members: (split.training + moved).sorted()),
+            TrainingExamples(source, seed: seed, members: (split.training + moved).sorted()),
             split.heldOut.filter { !moved.contains($0) }
         )
     }
@@ -73,10 +73,10 @@ package struct TrainingImages: Sendable {
     }
 }
 
-extension LabelledImages {
+extension LabelledExamples {
     /// The examples as a tensor, and what is known about them. Kernels take four axes: pictures are `[N, H, W, C]`, and all
     /// else is `[N, 1, 1, numbers]`.
-    package var batch: (images: Tensor, condition: Condition) {
+    package var batch: (examples: Tensor, condition: Condition) {
         let sizes = shape.pictureSide == nil ? [1, 1, shape.count] : shape.sizes
         return (
             Tensor(pixels, Shape([count] + sizes)),
@@ -106,7 +106,7 @@ final class BatchesAhead: Sendable {
     /// Begins to read the batches of the next step. Drops those of earlier steps that nobody asked for.
     func begin(
         _ batches: [Range<Int>],
-        read: @escaping @Sendable (Range<Int>) throws(DatasetError) -> LabelledImages
+        read: @escaping @Sendable (Range<Int>) throws(DatasetError) -> LabelledExamples
     ) {
         let begun = batches.map { samples in
             let batch = Batch()
@@ -117,23 +117,23 @@ final class BatchesAhead: Sendable {
     }
 
     /// Waits for a batch and returns it. Returns nil if `begin` did not name it.
-    func take(_ samples: Range<Int>) throws(DatasetError) -> LabelledImages? {
+    func take(_ samples: Range<Int>) throws(DatasetError) -> LabelledExamples? {
         let batch = steps.withLock { $0.this.removeValue(forKey: samples) ?? $0.next.removeValue(forKey: samples) }
         return try batch?.value()
     }
 
     private final class Batch: @unchecked Sendable {  // nobody reads the result before the group is left
         private let isReading = DispatchGroup()
-        private var result: Result<LabelledImages, DatasetError>?
+        private var result: Result<LabelledExamples, DatasetError>?
 
         init() { isReading.enter() }
 
-        func fulfil(_ read: () throws(DatasetError) -> LabelledImages) {
+        func fulfil(_ read: () throws(DatasetError) -> LabelledExamples) {
             result = Result(catching: read)
             isReading.leave()
         }
 
-        func value() throws(DatasetError) -> LabelledImages? {
+        func value() throws(DatasetError) -> LabelledExamples? {
             isReading.wait()
             return try result?.get()
         }

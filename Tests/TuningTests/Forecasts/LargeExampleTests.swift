@@ -2,11 +2,11 @@ import DMDConfiguration
 import DMDFiles
 import DMDForecasts
 import DMDJobs
-import DMDRecipe
 import DMDRuns
 import DMDTestSupport
 import DMDTraining
 import DMDTrainingTestSupport
+import DMDTuning
 import Foundation
 import Testing
 

@@ -6,11 +6,11 @@ import DMDForecasts
 import DMDJobs
 import DMDKernels
 import DMDModels
-import DMDRecipe
 import DMDRules
 import DMDRuns
 import DMDTensors
 import DMDTraining
+import DMDTuning
 import Testing
 
 @testable import DMDShowers

@@ -4,17 +4,17 @@ import DMDFiles
 import DMDForecasts
 import DMDJobs
 import DMDModels
-import DMDRecipe
 import DMDRuns
 import DMDTensors
 import DMDTestSupport
 import DMDTraining
 import DMDTrainingTestSupport
 import DMDTransforms
+import DMDTuning
 import Testing
 
 /// All rules together, on files, with a made-up timing.
-struct RecipeChoiceTests {
+struct ChoiceTests {
     private let files = TemporaryRun()
 
     /// The chosen settings as a run reads them.
@@ -37,13 +37,13 @@ struct RecipeChoiceTests {
     private func chosen(for path: String, minutes: Double = 1, cores: Int = 2, _ overrides: [String] = []) throws
         -> RunConfiguration
     {
-        let recipe = try Recipe(source: path, minutes: minutes, calls: 1, overrides: overrides, cores: cores) {
+        let tuning = try Tuning(source: path, minutes: minutes, calls: 1, overrides: overrides, cores: cores) {
             _, _, _ in
             var pace = Pace()
             (pace.teacher, pace.imitate, pace.distil, pace.call) = (0.01, 0.01, 0.1, 1e-4)
             return pace
         }
-        return try RunConfiguration.parse(yaml: recipe.yaml, fileName: "chosen")
+        return try RunConfiguration.parse(yaml: tuning.yaml, fileName: "chosen")
     }
 
     @Test(
@@ -179,14 +179,14 @@ struct RecipeChoiceTests {
 
     @Test("The file says why a key has its value")
     func reasons() throws {
-        let recipe = try Recipe(source: "digits", minutes: 1, calls: 1, overrides: ["distil.minIndex=30"], cores: 2) {
+        let tuning = try Tuning(source: "digits", minutes: 1, calls: 1, overrides: ["distil.minIndex=30"], cores: 2) {
             _, _, _ in
             var pace = Pace()
             (pace.distil, pace.call) = (0.1, 1e-4)
             return pace
         }
-        #expect(recipe.yaml.contains("minIndex: 30  # your choice"))
-        #expect(recipe.yaml.contains("]  # enough noise to hide the strongest pattern"))
+        #expect(tuning.yaml.contains("minIndex: 30  # your choice"))
+        #expect(tuning.yaml.contains("]  # enough noise to hide the strongest pattern"))
     }
 
     @Test("Each core gets a rank, and all ranks equally many microbatches", arguments: [3, 12, 96])

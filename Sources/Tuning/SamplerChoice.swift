@@ -50,7 +50,7 @@ package struct SamplerChoice {
     }
 
     package func best(for examples: any ExampleSource, _ described: any ExampleObservables) throws -> Candidate {
-        let (real, known) = try TrainingImages(examples, seed: run.run.seed).batch(
+        let (real, known) = try TrainingExamples(examples, seed: run.run.seed).batch(
             first: 0, count: min(examples.count, Self.mostSamples))
         let observables = RealObservables(described, examples: real, known, classes: 0)
         let (target, condition) = (observables.rows(of: real, known), known[0..<count])

@@ -12,8 +12,8 @@ import Foundation
 import Testing
 
 @testable import DMDForecasts
-@testable import DMDRecipe
 @testable import DMDTraining
+@testable import DMDTuning
 
 /// A distillation that trains one more network, at every step.
 private final class WiderStage: TrainingStage {
@@ -42,7 +42,7 @@ private final class WiderStage: TrainingStage {
     var microbatches: Int { stage.microbatches }
     var batch: Int { stage.batch }
     var checkpointInterval: Int { stage.checkpointInterval }
-    var images: TrainingImages { stage.images }
+    var data: TrainingExamples { stage.data }
 
     func updates(of kind: StepKind) -> [Int] { stage.updates(of: kind) + [2] }
 

@@ -1,8 +1,8 @@
 import DMDConfiguration
 import DMDDiffusion
-import DMDRecipe
 import DMDRuns
 import DMDTraining
+import DMDTuning
 import Testing
 
 struct GivenTeacherPlanTests {

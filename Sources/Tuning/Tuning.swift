@@ -18,7 +18,7 @@ import DMDTransforms
 import Foundation
 
 /// A whole configuration for some data and minutes. This is where ``Sizes`` and ``Choices`` meet files and clocks.
-package struct Recipe {
+package struct Tuning {
     private var draft: Draft
     package private(set) var pace = Pace()
     package private(set) var fingerprint: Fingerprint?
