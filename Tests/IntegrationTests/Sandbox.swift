@@ -10,8 +10,9 @@ final class Sandbox: Sendable {
     let runFolder: String
     private let mark: String
 
-    /// A run small enough for seconds: a tiny batch, frequent checkpoints, short windows.
+    /// A run small enough for seconds: a tiny network and batch, frequent checkpoints, short windows.
     private static let settings = """
+        network: {type: ddpmpp, channelMultipliers: [1, 1], attentionResolutions: []}
         teacher: {steps: 40, batch: 16, warmupSteps: 2, checkpointEverySteps: 5}
         classifier: {steps: 5, batch: 16}
         distil: {studentUpdates: 10, ratio: 3, batch: 16, warmupUpdates: 2, checkpointEverySteps: 5}

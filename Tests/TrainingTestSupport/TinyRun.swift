@@ -21,6 +21,9 @@ package struct TinyRun {
         Threads.count = 1
         var configuration = RunConfiguration(name: "tiny")
         configuration.run.folder = folder
+        // A tenth of the default network's weights. What is tested here does not depend on its size.
+        configuration.network = NetworkConfiguration(
+            backbone: .ddpmpp, channelMultipliers: [1, 1], attentionResolutions: [])
         configuration.coordinator.windowSteps = 2
         configuration.teacher.steps = 5
         configuration.teacher.batch = 8
@@ -58,23 +61,23 @@ package struct TinyRun {
     package var seed: UInt64 { configuration.run.seed }
     package var denoiser: Denoiser { Denoiser(configuration.network) }
 
-    package func images() throws -> TrainingImages {
-        TrainingImages(try configuration.kind.open(), seed: seed)
+    package func images() throws -> TrainingExamples {
+        TrainingExamples(try configuration.kind.open(), seed: seed)
     }
 
     package func teacherStage(owner: Owner? = nil) throws -> TeacherStage {
-        TeacherStage(configuration.teacher, denoiser: denoiser, images: try images(), seed: seed, owner: owner)
+        TeacherStage(configuration.teacher, denoiser: denoiser, data: try images(), seed: seed, owner: owner)
     }
 
     package func classifierStage() throws -> ClassifierStage {
         let classifier = ImageClassifier(resolution: 8, imageChannels: 1, classes: 10)
         return ClassifierStage(
-            configuration.classifier, classifier: classifier, images: try images(), movesImages: true, seed: seed)
+            configuration.classifier, classifier: classifier, data: try images(), movesImages: true, seed: seed)
     }
 
     package func distillationStage(owner: Owner? = nil) throws -> DistillationStage {
         DistillationStage(
             configuration.distil, denoiser: denoiser, trained: NetworkWeights(denoiser.layout, seed: seed),
-            precision: configuration.precision, classes: 10, images: try images(), seed: seed, owner: owner)
+            precision: configuration.precision, classes: 10, data: try images(), seed: seed, owner: owner)
     }
 }

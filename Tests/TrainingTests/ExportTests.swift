@@ -230,7 +230,7 @@ struct ExportTests {
         _ = try Self.export(.teacher, of: configuration, to: path)
         given.network.channels = 32
         #expect { try given.bindingTeacherFile() } throws: { error in
-            "\(error)".contains("tensor model.map_layer0.weight has shape [64, 16], not [128, 32]")
+            "\(error)".contains("tensor model.map_label.weight has shape [16, 10], not [32, 10]")
         }
         given.teacher.weights = temporary.folder + "/absent"
         #expect { try given.bindingTeacherFile() } throws: { ExitStatus(for: $0) == .inputMissing }
@@ -244,7 +244,7 @@ struct ExportTests {
         let file = try SafetensorsFile(path: path)
         let count = try file.values("sigma", as: Float.self).count
         #expect(file.entries["x"]?.shape == [count, 1, 8, 8] && file.entries["denoised"]?.shape == [count, 1, 8, 8])
-        #expect(file.entries["bottleneck"]?.shape == [count, 64, 4, 4] && file.entries["logits"]?.shape == [count, 1])
+        #expect(file.entries["bottleneck"]?.shape == [count, 16, 4, 4] && file.entries["logits"]?.shape == [count, 1])
         for name in file.entries.keys { #expect(try file.values(name, as: Float.self).allSatisfy(\.isFinite)) }
     }
 }

@@ -134,7 +134,7 @@ struct WorkerTests {
         let manifest = try String(
             contentsOfFile: temporary.folder + "/checkpoints/distil/step-00000004/manifest.json", encoding: .utf8)
         for name in ["", "average.", "average-0.5.", "average-0.9."] {
-            #expect(manifest.contains("\"student.\(name)model.out_conv.bias\""), "\(name)")
+            #expect(manifest.contains("\"student.\(name)model.map_label.weight\""), "\(name)")
         }
     }
 

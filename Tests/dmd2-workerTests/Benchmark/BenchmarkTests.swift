@@ -1,6 +1,8 @@
 import DMDCommunication
+import DMDConfiguration
 import DMDCoordination
 import DMDForecasts
+import DMDModels
 import DMDTraining
 import DMDTrainingTestSupport
 import Foundation
@@ -54,7 +56,10 @@ struct BenchmarkTests {
 
     @Test("The JSON of the kernels has the peaks, and a rate and its share for every kernel")
     func kernelKeys() throws {
-        let measured = try object(try KernelBenchmark(tiny, secondsPerKernel: 0, triadMebibytes: 1).run())
+        // The default network has all kinds of kernels.
+        var configuration = tiny
+        configuration.network = NetworkConfiguration()
+        let measured = try object(try KernelBenchmark(configuration, secondsPerKernel: 0, triadMebibytes: 1).run())
         #expect(Set(measured.keys) == ["threads", "batch", "peak", "kernels", "passes"])
         let peak = try #require(measured["peak"] as? [String: Any])
         #expect(peak["float32_gflops"] != nil && peak["memory_gigabytes_per_second"] != nil)

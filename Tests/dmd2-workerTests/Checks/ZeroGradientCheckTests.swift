@@ -1,6 +1,7 @@
 import DMDConfiguration
 import DMDDiffusion
 import DMDKernels
+import DMDModels
 import DMDTensors
 import DMDTraining
 import DMDTrainingTestSupport
@@ -13,7 +14,10 @@ struct ZeroGradientCheckTests {
         _ precision: ElementType = .float32, _ options: (inout RunConfiguration) -> Void = { _ in },
         change: (Tensor) -> Void = { _ in }
     ) -> Finding {
-        let run = TinyRun { options(&$0) }
+        let run = TinyRun {
+            $0.network = NetworkConfiguration()
+            options(&$0)
+        }
         let teacher = NetworkWeights(run.denoiser.layout, precision: precision, seed: 1)
         teacher.update { values in
             let noise = RandomStream(seed: 1, purpose: .checkNoise)
