@@ -472,7 +472,8 @@ extension RunConfiguration: ConfigurationFile {
             "distil.regressionDistance", \.distil.regressionDistance, .any,
             "distance of the regression loss: between pixels (mse), or between classifier features (features)"),
         ConfigurationKey(
-            "distil.pairs", \.distil.pairs, .atLeast(0), "noise-image pairs from the teacher, for the regression loss"),
+            "distil.pairs", \.distil.pairs, .atLeast(0),
+            "pairs of noise and sample that the teacher draws for the regression loss, roughly"),
         ConfigurationKey(
             "distil.pairHeunSteps", \.distil.pairHeunSteps, .atLeast(2),
             "sampling steps that the teacher takes for each pair; n Heun steps take 2n - 1 network calls"),

@@ -155,15 +155,6 @@ package struct ImitationConfiguration: Sendable, Equatable {
     /// A target beyond the student's range is never reached, so it would push the weights outwards without end.
     package var clipsSamples = true
 
-    /// Steps take turns among so many batches of pairs.
-    package static let batchesInTurn = 32
-
-    /// The batches that the teacher draws.
-    package func drawnBatches(inSteps steps: Int) -> Int {
-        let (rounds, rest) = steps.quotientAndRemainder(dividingBy: Self.batchesInTurn * reuse)
-        return rounds * Self.batchesInTurn + min(rest, Self.batchesInTurn)
-    }
-
     /// Updates between two checkpoints.
     package var checkpointEverySteps = 500
 }

@@ -135,21 +135,9 @@ package struct CycleBenchmark {
         return try makeStage(teacherWeights(factory.denoiser), factory)
     }
 
-    /// The same with these weights of the teacher's network. If the run has pairs, these are random too.
+    /// The same with these weights of the teacher's network.
     package func makeStage(_ trained: NetworkWeights, _ factory: StageFactory) throws -> DistillationStage {
-        let (settings, seed) = (configuration.distil, configuration.run.seed)
-        let images = data
-        var regression: DistillationStage.Regression?
-        if settings.regressionWeight > 0 {
-            let calls = settings.studentSigmas.count
-            let made = try images.gather(Array(0..<images.count)).examples
-            let pairs = TeacherPairs(
-                TeacherPairs.joined([Tensor](repeating: made, count: calls)), calls: calls, seed: seed
-            ) { try images.gather($0).condition }
-            // A distance between features also calls the classifier, which is small.
-            regression = .init(pairs: pairs, distance: meanSquaredDistance)
-        }
-        let stage = try factory.distillation(of: trained, images.source, regression: regression)
+        let stage = try factory.distillation(of: trained, data.source)
         stage.hasRealExamples = false
         return stage
     }

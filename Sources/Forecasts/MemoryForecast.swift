@@ -98,8 +98,8 @@ package struct MemoryForecast: Sendable {
         deviceBytes =
             device.isOwnKernels
             ? 0 : Self.xlaBytes(weightTensors: denoiser.layout.entries.count, isOnHost: device.isOnHost)
-        // Every rank holds all pairs, in float32.
-        let pairs = settings.regressionWeight > 0 ? settings.pairs * settings.studentSigmas.count : 0
+        // A rank holds the noise and the samples of its own microbatches, in float32.
+        let pairs = 2 * (configuration.regressionSchedule?.batchesInTurn ?? 0) * settings.batch / ranks
         preparingBytes = dataBytes.preparing
         verdictBytes = dataBytes.verdictCost?.bytes(images: configuration.evaluate.images, ranks: ranks) ?? 0
         self.dataBytes = dataBytes.kept + 4 * pairs * denoiser.shape(1).count

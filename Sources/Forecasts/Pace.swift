@@ -32,11 +32,14 @@ package struct Pace: Sendable {
     /// The time of so many steps of a stage; 0 for one that does not train in this run.
     package func seconds(of stage: RunStage, steps: Int, _ run: RunConfiguration) -> Double {
         let all: [RunStage: Double] = [.teacher: teacher, .classifier: classifier, .imitate: imitate, .distil: distil]
-        let each = all[stage] ?? 0
-        guard stage == .imitate, each > 0 else { return Double(steps) * each }
-        // The teacher's last samples may serve fewer steps than the others.
-        let samples = run.imitate.drawnBatches(inSteps: steps) * run.distil.batch
-        return Double(steps) * each + Double(samples) * Double(run.imitationSampler.networkCalls) * call
+        guard let each = all[stage], each > 0 else { return 0 }
+        let calls =
+            switch stage {
+            case .imitate: run.imitationSchedule.drawnBatches(inUpdates: steps) * run.imitationSampler.networkCalls
+            case .distil: (run.regressionSchedule?.drawnBatches(inUpdates: steps) ?? 0) * run.pairSampler.networkCalls
+            default: 0
+            }
+        return Double(steps) * each + Double(calls) * Double(run.distil.batch) * call
     }
 
     /// The time of a whole stage.
@@ -45,9 +48,6 @@ package struct Pace: Sendable {
         case .prepare: data.preparationSeconds / Double(ranks)
         case .teacher: seconds(of: stage, steps: run.teacher.steps, run)
         case .classifier: seconds(of: stage, steps: run.classifier.steps, run)
-        case .pairs:
-            run.distil.regressionWeight > 0
-                ? shared(run.distil.pairs, run) * Double(run.pairSampler.networkCalls) * call : 0
         case .imitate: seconds(of: stage, steps: run.imitate.steps, run)
         case .distil:
             seconds(of: stage, steps: run.distil.studentUpdates, run) + Double(run.distil.criticWarmupUpdates)

@@ -68,9 +68,4 @@ package struct FormatVersion: Equatable, Sendable, LosslessStringConvertible {
         // Only 0ee599d sorted them with the slash at their end, so that `dog house` came before `dog`.
         number == 3 ? sorted.sorted { $0 + "/" < $1 + "/" } : sorted
     }
-
-    /// Call this with the folder's lock, before the run goes on. The run then writes what it reads, each file at once.
-    package func removeOutdatedFiles(inRun folder: String) throws {
-        for step in steps { try step.removeOutdated(folder) }
-    }
 }

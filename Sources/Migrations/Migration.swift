@@ -15,8 +15,6 @@ struct Migration: Sendable {
     var irreplaceableFiles: Set<String> = []
     /// What a file that was not written yet would have said; nil if the run has no use for it.
     var standIn: @Sendable (_ name: String, _ folder: String) -> String? = { _, _ in nil }
-    /// Removes what a run must make again before it goes on. Each removal is whole, so this may be interrupted and repeated.
-    var removeOutdated: @Sendable (_ folder: String) throws -> Void = { _ in }
 }
 
 extension Migration {
@@ -34,11 +32,6 @@ extension Migration {
                     "distil.criticKnowsCall": "false", "distil.earlierCallLevels": "all",
                     "distil.pairHeunSteps": $0["evaluate.teacherHeunSteps"] ?? "18",
                 ]
-            },
-            // Its pairs began at the student's noise level, which leads the teacher to images unlike the data.
-            removeOutdated: { folder in
-                for path in batchFiles(in: folder + "/pairs")
-                where (try? SafetensorsFile(path: path))?.metadata["sigma"] != nil { try AtomicFile.remove(path) }
             }),
         // 07f00f7
         Migration(

@@ -14,7 +14,7 @@ package enum RandomPurpose: UInt32, Sendable, CaseIterable {
     case exportExample
     case teacherLabelDropout
     case studentCall, rolloutNoise
-    case pairNoise, pairIndex
+    case imitationNoise, regressionNoise
     case mixtureComponent, mixturePosition
     case checkNoise
     case latentNoise

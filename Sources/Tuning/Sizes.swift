@@ -215,7 +215,7 @@ package enum Sizes {
             return pace.seconds(of: stage, trial)
         }
         let fixed = [
-            pace.startSeconds, pace.seconds(of: .prepare, run), pace.seconds(of: .pairs, run),
+            pace.startSeconds, pace.seconds(of: .prepare, run),
             seconds(.distil, \.distil.studentUpdates, 0), judging(run.evaluate.images),
         ]
         let training = max(0.2 * budget.seconds, fixed.reduce(budget.seconds, -))

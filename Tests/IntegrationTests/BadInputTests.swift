@@ -101,9 +101,10 @@ extension ProgramTests {
         @Test("A last stage that the run does not have is refused", arguments: Entry.allCases)
         func otherLastStage(entry: Entry) async throws {
             let sandbox = try Sandbox()
-            let outcome = try await entry.run(sandbox, [], more: ["--until", "pairs"])
+            let outcome = try await entry.run(sandbox, [], more: ["--until", "imitate"])
             expectRefusal(
-                outcome, .badConfiguration, "--until: this run has no stage pairs; it has teacher, classifier, distil",
+                outcome, .badConfiguration,
+                "--until: this run has no stage imitate; it has teacher, classifier, distil",
                 in: sandbox)
         }
 
@@ -231,34 +232,6 @@ extension ProgramTests {
             #expect(outcome.complaints.count == 2 && outcome.errors.contains("does not fit"), "\(outcome.errors)")
             #expect(try LiveRun(folder: sandbox.runFolder).journal().launches().count == 1)
             #expect(sandbox.liveProcesses.isEmpty)
-        }
-
-        @Test("Pairs that another teacher made are refused in one line, without a restart")
-        func otherTeachersPairs() async throws {
-            let sandbox = try Sandbox()
-            let other = sandbox.path("other")
-            let settings = ["regressionWeight=1", "pairs=60", "pairHeunSteps=2"].flatMap { ["--set", "distil." + $0] }
-            let made = try await sandbox.runWorkers(
-                ranks: 2,
-                settings + ["--until", "pairs", "--set", "teacher.steps=1", "--set", "run.folder=\(other)"])
-            #expect(made.exitCode == 0, "\(made)")
-            _ = try RunLock(path: RunFolderLayout(sandbox.runFolder).lock)
-            try FileManager.default.moveItem(atPath: other + "/pairs", toPath: sandbox.runFolder + "/pairs")
-
-            let outcome = try await sandbox.run("dmd2", ["pairs", sandbox.configuration] + settings)
-            #expect(outcome.exitCode == DMDCoordination.ExitStatus.runFolderUnusable.rawValue)
-            // Lines before it say what is launched and how far it has come.
-            let refusals = outcome.complaints.filter { $0.contains("was made by another teacher") }
-            #expect(refusals.count == 1 && outcome.complaints.last == refusals.first, "\(outcome.errors)")
-            #expect(try LiveRun(folder: sandbox.runFolder).journal().launches().count == 1)
-            #expect(sandbox.liveProcesses.isEmpty)
-        }
-
-        @Test("Pairs are refused if the run has no regression loss")
-        func pairsWithoutLoss() async throws {
-            let sandbox = try Sandbox()
-            let outcome = try await sandbox.run("dmd2", ["pairs", sandbox.configuration])
-            expectRefusal(outcome, .badConfiguration, "distil.regressionWeight is 0", in: sandbox)
         }
 
         @Test("A run folder that a live run owns is refused")

@@ -26,9 +26,7 @@ extension ProgramTests {
             let first = try await run("--minutes", "0.1")
             #expect(first.exitCode == 0 && first.errors.contains("found 300 series of 24 in 2 channels"), "\(first)")
             #expect(first.errors.contains("learns leads, the largest array; to use age too"), "\(first)")
-            #expect(
-                FileManager.default.fileExists(atPath: layout.report)
-                    && !FileManager.default.fileExists(atPath: layout.pairs))
+            #expect(FileManager.default.fileExists(atPath: layout.report))
             let updates = layout.savedUpdates(of: .distil)
             #expect(try await run("--minutes", "0.1").weights == first.weights)
             let longer = try await run("--minutes", "0.13")

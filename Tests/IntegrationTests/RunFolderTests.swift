@@ -99,7 +99,6 @@ extension ProgramTests {
             let other = try await run(
                 "distil.studentUpdates=12", "distil.ratio=2", "distil.pairHeunSteps=5", "evaluate.images=120")
             #expect(other.exitCode == 0, "\(other)")
-            #expect(other.errors.contains("making them again"), "\(other)")
             let longer = try await run("distil.studentUpdates=15", "evaluate.images=130", "evaluate.batch=65")
             #expect(longer.exitCode == 0 && longer.errors.contains("distil goes on after 12"), "\(longer)")
             let journal = try LiveRun(folder: sandbox.runFolder).journal()

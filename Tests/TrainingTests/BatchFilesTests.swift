@@ -9,16 +9,12 @@ import Testing
 
 struct BatchFilesTests {
     private let temporary = TemporaryRun()
-    private static let teacher = String(repeating: "a1", count: 32)
+    private static let autoencoder = String(repeating: "a1", count: 32)
 
-    private func files(
-        teacher: String = Self.teacher, heunSteps: Int = 18, laterSigmas: [Double] = [], seed: UInt64 = 1
-    ) -> BatchFiles {
+    private func files(seed: Int = 1) -> BatchFiles {
         BatchFiles(
-            folder: temporary.layout.pairs,
-            origin: PairIdentity(teacher: teacher, heunSteps: heunSteps, laterSigmas: laterSigmas, seed: seed).metadata,
-            batch: 3,
-            count: 7)
+            folder: temporary.layout.latents, origin: ["autoencoder.sha256": Self.autoencoder, "seed": "\(seed)"],
+            batch: 3, count: 7)
     }
 
     private func images(_ file: Int) -> Tensor {
@@ -45,7 +41,7 @@ struct BatchFilesTests {
         try writeAll()
         let found = try look(files())
         #expect(found.missing.isEmpty && found.damaged.isEmpty)
-        #expect(try files().readAll([1, 2, 1]).elements == (0..<7).flatMap { [Float($0), -Float($0)] })
+        #expect(try files().values(Array(0..<7), elementCount: 2) == (0..<7).flatMap { [Float($0), -Float($0)] })
     }
 
     @Test("A changed byte, or a file cut short, counts as damage and not as the file of another run")
@@ -53,7 +49,7 @@ struct BatchFilesTests {
         try writeAll()
         let path = files().path(1)
         let whole = try Data(contentsOf: URL(filePath: path))
-        let stated = try #require(whole.range(of: Data(Self.teacher.utf8)))
+        let stated = try #require(whole.range(of: Data(Self.autoencoder.utf8)))
         var inImages = whole
         inImages[whole.count - 1] ^= 1
         var inMetadata = whole
@@ -63,7 +59,7 @@ struct BatchFilesTests {
             let found = try look(files())
             #expect(found.missing == [1])
             #expect(found.damaged.count == 1 && found.damaged[0].contains(path), "\(found.damaged)")
-            #expect(throws: CheckpointError.self) { try files().readAll([1, 2, 1]) }
+            #expect(!files().isIntact(1))
         }
     }
 
@@ -71,20 +67,8 @@ struct BatchFilesTests {
     func unfinished() throws {
         try writeAll()
         try FileManager.default.moveItem(
-            atPath: files().path(2), toPath: temporary.layout.pairs + "/.batch-00002.safetensors.77")
+            atPath: files().path(2), toPath: temporary.layout.latents + "/.batch-00002.safetensors.77")
         #expect(try look(files()).missing == [2])
-    }
-
-    @Test("Pairs of another teacher are refused in one line that names both teachers")
-    func otherTeacher() throws {
-        try writeAll()
-        let other = files(teacher: String(repeating: "b2", count: 32))
-        let error = try #require(throws: BatchFilesError.self) { try look(other) }
-        #expect(
-            "\(error)"
-                == "\(other.path(0)) was made by another teacher: its weights have the hash a1a1a1a1a1a1, those of this run "
-                + "b2b2b2b2b2b2; move the folder away to make the images again")
-        #expect(throws: BatchFilesError.self) { try other.readAll([1, 2, 1]) }
     }
 
     @Test("Changed captions are said to be that, and not files to be moved away")
@@ -100,26 +84,20 @@ struct BatchFilesTests {
                 + "use the old ones")
     }
 
-    @Test("Pairs that the first version made are found by their metadata and removed")
+    @Test("Outdated files are found by their metadata and removed")
     func outdated() throws {
-        let old = BatchFiles(folder: temporary.layout.pairs, origin: ["sigma": "2.5", "seed": "1"], batch: 3, count: 7)
+        let old = BatchFiles(
+            folder: temporary.layout.latents, origin: ["sigma": "2.5", "seed": "1"], batch: 3, count: 7)
         try old.write(0, .init(images(0)))
         try files().write(1, .init(images(1)))
         #expect(try files().removeFiles { $0["sigma"] != nil } == 1)
         #expect(try look(files()).missing == [0, 2])
     }
 
-    @Test("Pairs of another sampler, seed or number of calls are refused, and so are images of another size")
-    func otherSampling() throws {
+    @Test("Files of another origin are refused")
+    func otherOrigin() throws {
         try writeAll()
-        for (other, text) in [
-            (files(heunSteps: 9), "heun_steps 18, but this run has 9"),
-            (files(laterSigmas: [0.4]), "sigmas [], but this run has [0.4]"),
-            (files(seed: 2), "seed 1, but this run has 2"),
-        ] {
-            let error = try #require(throws: BatchFilesError.self) { try look(other) }
-            #expect("\(error)".contains("was made with " + text), "\(error)")
-        }
-        #expect(throws: CheckpointError.self) { try files().readAll([2, 1, 1]) }
+        let error = try #require(throws: BatchFilesError.self) { try look(files(seed: 2)) }
+        #expect("\(error)".contains("was made with seed 1, but this run has 2"), "\(error)")
     }
 }

@@ -58,7 +58,7 @@ struct CaptionRunTests {
         #expect(error?.description.contains(message) == true, "\(error?.description ?? "")")
     }
 
-    @Test("One and two ranks make the same latents, pairs, weights and evaluation")
+    @Test("One and two ranks make the same latents, weights and evaluation")
     func ranks() throws {
         try writeCaptionedPictures(count: 70, to: data.folder)
         // Two that are not learnt.
@@ -66,7 +66,7 @@ struct CaptionRunTests {
         let runs = [TemporaryRun(), TemporaryRun()]
         let lines = try runs.enumerated().map { try runAllStages(settings(in: $1.folder), ranks: $0 + 1) }
         #expect(lines[0].count == 2 && lines[1] == lines[0])
-        let files = ["latents/batch-00000", "latents/batch-00003", "pairs/batch-00001"].map { $0 + ".safetensors" }
+        let files = ["latents/batch-00000", "latents/batch-00003"].map { $0 + ".safetensors" }
         for name in ["evaluation.json"] + files {
             let contents = try runs.map { try Data(contentsOf: URL(filePath: "\($0.folder)/\(name)")) }
             #expect(contents[1] == contents[0], "\(name)")

@@ -15,11 +15,10 @@ struct StagePlanTests {
         return StagePlan(configuration, upTo: last).names
     }
 
-    @Test("There is a stage for pairs only if a loss needs them")
-    func pairs() {
+    @Test("There is a stage for the imitation only if it has steps")
+    func imitation() {
         #expect(names() == ["teacher", "classifier", "distil", "evaluate"])
-        #expect(
-            names { $0.distil.regressionWeight = 1 } == ["teacher", "classifier", "pairs", "distil", "evaluate"])
+        #expect(names { $0.imitate.steps = 1 } == ["teacher", "classifier", "imitate", "distil", "evaluate"])
     }
 
     @Test("A probe evaluates nothing, and trains the classifier only if the weights depend on it")
@@ -28,11 +27,11 @@ struct StagePlanTests {
         #expect(
             names {
                 ($0.run.stopAfter, $0.distil.regressionWeight) = (5, 1)
-            } == ["teacher", "pairs", "distil"])
+            } == ["teacher", "distil"])
         #expect(
             names {
                 ($0.run.stopAfter, $0.distil.regressionWeight, $0.distil.regressionDistance) = (5, 1, .features)
-            } == ["teacher", "classifier", "pairs", "distil"])
+            } == ["teacher", "classifier", "distil"])
     }
 
     @Test("An autoencoder needs a stage that makes latents, and captions need no classifier")
@@ -53,7 +52,7 @@ struct StagePlanTests {
 
     @Test("A run may end after any stage")
     func last() {
-        #expect(names(upTo: .pairs) { $0.distil.regressionWeight = 1 } == ["teacher", "classifier", "pairs"])
+        #expect(names(upTo: .imitate) { $0.imitate.steps = 1 } == ["teacher", "classifier", "imitate"])
         #expect(names(upTo: .teacher) == ["teacher"])
         #expect(names(upTo: .evaluate) == names())
     }
@@ -63,6 +62,6 @@ struct StagePlanTests {
         let plan = StagePlan(RunConfiguration(name: "test"))
         try plan.checkContains(nil)
         try plan.checkContains(.teacher)
-        #expect(throws: ConfigurationError.self) { try plan.checkContains(.pairs) }
+        #expect(throws: ConfigurationError.self) { try plan.checkContains(.imitate) }
     }
 }

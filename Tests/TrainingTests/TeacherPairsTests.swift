@@ -1,55 +1,64 @@
+import DMDConfiguration
 import DMDDiffusion
 import DMDTensors
-import DMDTraining
+import DMDTrainingTestSupport
 import Testing
 
+@testable import DMDTraining
+
 struct TeacherPairsTests {
-    private static let shape = [1, 2, 1]
-    /// Image i holds i.
-    private let pairs = TeacherPairs(images(plus: 0), calls: 1, seed: 5, condition: labels)
-
-    private static func labels(_ pairs: [Int]) -> Condition { Condition(labels: pairs.map { $0 % 3 }) }
-
-    private static func images(plus offset: Float) -> Tensor {
-        Tensor((0..<7).flatMap { [Float($0) + offset, Float($0) + offset] }, Shape([7] + shape))
+    private static let sigmas: [Float] = [2.5, 0.6]
+    /// Six updates of two microbatches, from two batches of pairs.
+    private let run = TinyRun {
+        ($0.distil.regressionWeight, $0.distil.pairs, $0.distil.pairHeunSteps) = (1, 16, 3)
+        ($0.distil.batch, $0.distil.microbatches, $0.distil.studentUpdates) = (8, 2, 6)
     }
 
-    @Test("A drawn pair has the noise, the image and the label of the same pair")
-    func together() throws {
-        let drawn = try pairs.draw(64, seed: 9, step: 2, firstSample: 0)
-        var seen: Set<Int> = []
-        for n in 0..<64 {
-            let pair = Int(drawn.images.samples(n..<n + 1).elements[0])
-            let noise = TeacherPairs.noise(0..<7, shape: Self.shape, seed: 5).samples(pair..<pair + 1)
-            #expect(drawn.noise.samples(n..<n + 1).elements == noise.elements)
-            #expect(drawn.condition.labels[n] == pair % 3)
-            seen.insert(pair)
+    private func source() throws -> TeacherPairs {
+        TeacherPairs(
+            teacher: FrozenTeacher(denoiser: run.denoiser, weights: NetworkWeights(run.denoiser.layout, seed: 1)),
+            sampler: run.configuration.pairSampler, data: try run.images(),
+            noise: RandomStream(seed: 1, purpose: .regressionNoise),
+            schedule: try #require(run.configuration.regressionSchedule),
+            distance: meanSquaredDistance, settings: run.configuration.distil, clipsSamples: false)
+    }
+
+    @Test(
+        "A pair has the teacher's sample of its noise, and for a later call the sampler's state instead of the noise",
+        arguments: [0, 1])
+    func together(call: Int) throws {
+        var source = try source()
+        let pairs = try source.pairs(update: 0, microbatch: call, sigmas: Self.sigmas)
+        var input = source.noise.normal(pairs.noise.shape, step: 1, firstSample: 4 * call)
+        let samples = run.configuration.pairSampler.sample(
+            run.denoiser, source.teacher.weights, noise: input, condition: pairs.condition,
+            stops: Array(Self.sigmas[1..<call + 1])
+        ) { input = $0 }
+        #expect(
+            pairs.call == call && pairs.images.elements == samples.elements && pairs.noise.elements == input.elements)
+    }
+
+    @Test("A restart at any update learns from the same pairs, and used ones are let go")
+    func restart() throws {
+        var unbroken = try source()
+        let all = try (0..<6).map { try unbroken.pairs(update: $0, microbatch: 1, sigmas: Self.sigmas).images.elements }
+        #expect(Set(all).count == 2 && unbroken.kept.isEmpty)
+        for update in 0..<6 {
+            var restarted = try source()
+            #expect(
+                try restarted.pairs(update: update, microbatch: 1, sigmas: Self.sigmas).images.elements == all[update])
         }
-        // 64 draws miss a given one of seven with probability 5e-5.
-        #expect(seen == Set(0..<7))
     }
 
-    @Test("For a later call, a pair has the teacher's state at that call instead of noise")
-    func laterCalls() throws {
-        let joined = TeacherPairs.joined([Self.images(plus: 20), Self.images(plus: 10), Self.images(plus: 0)])
-        let pairs = TeacherPairs(joined, calls: 3, seed: 5, condition: Self.labels)
-        func draw(_ call: Int) throws -> NoiseSamplePairs {
-            try pairs.draw(16, call: call, seed: 9, step: 2, firstSample: 0)
-        }
-        let first = try self.pairs.draw(16, seed: 9, step: 2, firstSample: 0)
-        #expect(try draw(0).noise.elements == first.noise.elements)
-        for call in 0..<3 { #expect(try draw(call).images.elements == first.images.elements) }
-        #expect(try draw(1).noise.elements == first.images.elements.map { $0 + 20 })
-        #expect(try draw(2).noise.elements == first.images.elements.map { $0 + 10 })
-    }
-
-    @Test("The draws of a batch are those of its microbatches, and each step has its own")
-    func keyed() throws {
-        let batch = try pairs.draw(8, seed: 9, step: 2, firstSample: 16)
-        let parts = try [16, 20].map { try pairs.draw(4, seed: 9, step: 2, firstSample: $0) }
-        #expect(batch.images.elements == parts.flatMap(\.images.elements))
-        #expect(batch.noise.elements == parts.flatMap(\.noise.elements))
-        #expect(try pairs.draw(8, seed: 9, step: 3, firstSample: 16).images.elements != batch.images.elements)
-        #expect(try pairs.draw(8, seed: 8, step: 2, firstSample: 16).images.elements != batch.images.elements)
+    @Test("The teacher draws about as many pairs as were asked for", arguments: [1, 100, 2_000, 20_000, 160_000])
+    func count(pairs: Int) throws {
+        var configuration = run.configuration
+        (configuration.distil.pairs, configuration.distil.batch, configuration.distil.studentUpdates) = (
+            pairs, 128, 4000
+        )
+        let schedule = try #require(configuration.regressionSchedule)
+        let drawn = Set((0..<4000).map(schedule.batch)).count
+        #expect(drawn == schedule.drawnBatches(inUpdates: 4000))
+        #expect(Double(pairs) * 0.75...Double(pairs) * 1.25 + 128 ~= Double(128 * drawn))
     }
 }

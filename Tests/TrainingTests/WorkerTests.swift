@@ -77,42 +77,12 @@ struct WorkerTests {
         #expect(lines[0].count == 2)
         #expect(lines[1] == lines[0])
         #expect(lines[2] == lines[0])
-        func file(_ name: String) throws -> [Data] {
-            try runs.map { try Data(contentsOf: URL(filePath: "\($0.folder)/\(name)")) }
-        }
-        for name in ["evaluation.json", "pairs/batch-00000.safetensors", "pairs/batch-00001.safetensors"] {
-            let contents = try file(name)
-            #expect(contents[1] == contents[0] && contents[2] == contents[0], "\(name)")
-        }
-        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: file("evaluation.json")[0])
+        let evaluations = try runs.map { try Data(contentsOf: URL(filePath: $0.layout.evaluation)) }
+        #expect(Set(evaluations).count == 1)
+        let result = try JSONDecoder.ofEvaluations.decode(StoredEvaluation.self, from: evaluations[0])
         #expect(result.student.networkCalls == 3)
         let journal = try Journal.reading(path: runs[0].layout.journal)
         #expect(try journal.metric("loss.regression", stage: "distil").map(\.step) == [0, 2, 4])
-    }
-
-    @Test("The pairs of a killed run are kept, and missing or damaged ones are made again, with the same weights")
-    func pairsResume() throws {
-        let temporary = TemporaryRun()
-        var configuration = TinyRun(folder: temporary.folder, TinyRun.allOptions).configuration
-        configuration.run.stopAfter = 100
-        let reference = try Self.run(
-            configuration, SelfCommunicator(), ScriptedControl(runFolder: temporary.folder))
-        let files = (0..<2).map { "\(temporary.folder)/pairs/batch-0000\($0).safetensors" }
-        let bytes = try files.map { try Data(contentsOf: URL(filePath: $0)) }
-
-        try FileManager.default.removeItem(atPath: temporary.folder + "/checkpoints/distil")
-        try FileManager.default.removeItem(atPath: files[0])
-        var damaged = bytes[1]
-        damaged[damaged.count - 3] ^= 1
-        try damaged.write(to: URL(filePath: files[1]))
-        let control = ScriptedControl(runFolder: temporary.folder, launchNumber: 2)
-        let continued = try Self.run(configuration, SelfCommunicator(), control)
-
-        #expect(continued.lines == reference.lines)
-        #expect(try files.map { try Data(contentsOf: URL(filePath: $0)) } == bytes)
-        #expect(control.notices.count == 1)
-        #expect(control.notices.first?.hasSuffix("making it again") == true, "\(control.notices)")
-        #expect(control.begun.map(\.name) == ["pairs", "distil"])
     }
 
     @Test("A checkpoint has every average, so a complete run can be evaluated with any weights of the student")
@@ -138,18 +108,19 @@ struct WorkerTests {
         }
     }
 
-    @Test("A run can end after its pairs, and goes on from them")
-    func upToPairs() throws {
+    @Test("A run can end after a stage, and goes on from there")
+    func upToStage() throws {
         let temporary = TemporaryRun()
         var configuration = TinyRun(folder: temporary.folder, TinyRun.allOptions).configuration
         configuration.run.stopAfter = 100
         let first = ScriptedControl(runFolder: temporary.folder)
         let worker = Worker(
-            configuration.job, communicator: SelfCommunicator(), control: first, printsWeightsHash: false, upTo: .pairs,
+            configuration.job, communicator: SelfCommunicator(), control: first, printsWeightsHash: false,
+            upTo: .classifier,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }
         #expect(try worker.run() == .finished && first.isFinished)
-        #expect(first.finishedStages == ["teacher", "classifier", "pairs"])
+        #expect(first.finishedStages == ["teacher", "classifier"])
         let second = ScriptedControl(runFolder: temporary.folder, launchNumber: 2)
         _ = try Self.run(configuration, SelfCommunicator(), second)
         #expect(second.finishedStages == ["distil"])

@@ -220,7 +220,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     package var regressionDistance = RegressionDistance.mse
 
-    /// Pairs of noise and the teacher's image for the regression loss, made once, before this stage.
+    /// Pairs of noise and the teacher's image that the regression loss draws in all.
     package var pairs = 2000
 
     /// Heun steps of the sampler that draws the images of the pairs.

@@ -1,6 +1,6 @@
 /// A part of a run.
 package enum RunStage: String, Sendable, CaseIterable {
-    case prepare, teacher, classifier, pairs, imitate, distil, evaluate
+    case prepare, teacher, classifier, imitate, distil, evaluate
 
     /// Names of stages in the order of a run. Names that are not stages come last, in alphabetical order.
     package static func inOrder(_ names: [String]) -> [String] {

@@ -24,7 +24,7 @@ extension OwnedRunFolder {
                 try Journal.writing(path: layout.journal).forget(stage: RunStage.distil.rawValue)
             }
             let results = [
-                layout.pairs, layout.samples, layout.evaluation, layout.evaluationTable, layout.report,
+                layout.samples, layout.evaluation, layout.evaluationTable, layout.report,
                 layout.realExamples,
             ]
             try layout.remove(layout.ownEntries.filter { layout.isEntry($0, among: results) })
@@ -50,7 +50,7 @@ extension RunFolderLayout {
         try AtomicFile.replace(target) { folder throws(CheckpointError) in
             for entry in entries {
                 // Checkpoints and prepared data are only ever replaced. People edit files such as run.yaml.
-                let isShared = isEntry(entry, among: [checkpoints, latents, texts, pairs])
+                let isShared = isEntry(entry, among: [checkpoints, latents, texts])
                 try Self.duplicate("\(path)/\(entry)", to: "\(folder)/\(entry)", linking: isShared)
             }
         }

@@ -69,7 +69,6 @@ package final class OwnedRunFolder {
             try BatchJob()?.noteBeginning(layout)
         } else {
             try dropTornJournal()
-            try run.defaults.removeOutdatedFiles(inRun: layout.path)
         }
         try choices?.write(to: layout)
         unrecordedSettings = settings

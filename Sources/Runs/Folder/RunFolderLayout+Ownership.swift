@@ -71,7 +71,7 @@ extension RunFolderLayout {
         case run.samples: /(?:step-\d+|teacher|student|points|data|nearest)\.png/
         case run.logs: /coordinator\.log|launch-\d+/
         case run.checkpoints, run.tensorBoard: try? Regex(RunStage.allCases.map(\.rawValue).joined(separator: "|"))
-        case run.pairs, run.texts: /batch-\d+\.safetensors|checksums/
+        case run.texts: /batch-\d+\.safetensors|checksums/
         case run.cache: /[0-9a-f]{64}/
         default: nil
         }

@@ -47,8 +47,6 @@ package struct RunFolderLayout: Sendable, Equatable {
     func stores(of stage: RunStage) -> [CheckpointStore] {
         [checkpoints(of: stage.rawValue), nodeCheckpoints(of: stage.rawValue)]
     }
-    /// Pairs of noise and the teacher's image.
-    package var pairs: String { path + "/pairs" }
     /// The data's pictures, encoded by the autoencoder.
     package var latents: String { path + "/latents" }
     /// The data's captions, encoded by pretrained text encoders.
@@ -126,7 +124,7 @@ package struct RunFolderLayout: Sendable, Equatable {
 
     /// True if a run has written more than its configuration here.
     var holdsFilesOfRun: Bool {
-        [lock, journal, checkpoints, latents, texts, pairs].contains(where: FileManager.default.fileExists(atPath:))
+        [lock, journal, checkpoints, latents, texts].contains(where: FileManager.default.fileExists(atPath:))
     }
 
     /// A text that changes when another command begins or continues a run here.

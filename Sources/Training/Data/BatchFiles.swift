@@ -5,8 +5,8 @@ package import DMDTensors
 import Foundation
 import Synchronization
 
-/// A folder of images that a run makes once: the teacher's images for given noise, or the latents of pictures. Each
-/// batch has its own file. Encoded texts are stored in the same way, as images of one pixel.
+/// A folder of images that a run makes once: prepared arrays, or the latents of pictures. Each batch
+/// has its own file. Encoded texts are stored in the same way, as images of one pixel.
 ///
 /// A file is `batch-00007.safetensors` with one tensor, `images` `[n, H, W, C]`. The metadata names the origin of the
 /// images, and holds a SHA-256 over that and the images. A file gets its name when it is complete. So the files of a
@@ -140,7 +140,7 @@ package struct BatchFiles: Sendable {
                 let stored = try SafetensorsFile(path: path(file))
                 let isKnown = BlockChecksums(of: path(file))?.areCurrent(for: path(file)) == true
                 if !isKnown || origin.contains(where: { stored.metadata[$0] != $1 }) {
-                    let values = try read(file, shape: nil)
+                    let values = try read(file)
                     if own != nil { try? BlockChecksums.write(values, of: path(file)) }
                 }
                 return stored.entries[Self.images]?.shape.first != range(file).count
@@ -152,7 +152,7 @@ package struct BatchFiles: Sendable {
     }
 
     /// True if a file matches its hash and this origin.
-    package func isIntact(_ file: Int) -> Bool { (try? read(file, shape: nil)) != nil }
+    package func isIntact(_ file: Int) -> Bool { (try? read(file)) != nil }
 
     /// Removes the files with such metadata, and returns their number.
     package func removeFiles(where isOutdated: ([String: String]) -> Bool) throws(CheckpointError) -> Int {
@@ -230,21 +230,8 @@ package struct BatchFiles: Sendable {
         }
     }
 
-    /// The images of all files `[count, H, W, C]`. `shape` is the shape of one image.
-    ///
-    /// Throws: if a file is missing or damaged, `BatchFilesError` if it has another origin.
-    package func readAll(_ shape: [Int]) throws -> Tensor {
-        let images = Tensor(uninitialized: Shape([count] + shape))
-        for file in 0..<fileCount {
-            let range = range(file)
-            let values = try distrusting(path(file)) { try read(file, shape: [range.count] + shape) }
-            _ = images.samples(range).buffer.update(fromContentsOf: values)
-        }
-        return images
-    }
-
     /// The values of a file's images, checked.
-    private func read(_ file: Int, shape: [Int]?) throws -> [Float] {
+    private func read(_ file: Int) throws -> [Float] {
         let path = path(file)
         let stored = try SafetensorsFile(path: path)
         var metadata = stored.metadata
@@ -255,10 +242,6 @@ package struct BatchFiles: Sendable {
         }
         for (key, wanted) in origin.sorted(by: { $0.key < $1.key }) where metadata[key] != wanted {
             throw BatchFilesError.madeOtherwise(path: path, what: key, found: metadata[key] ?? "none", wanted: wanted)
-        }
-        if let shape, stored.entries[Self.images]?.shape != shape {
-            throw CheckpointError.mismatch(
-                path: path, reason: "its images are \(stored.entries[Self.images]?.shape ?? []), not \(shape)")
         }
         return values
     }
@@ -276,7 +259,7 @@ package struct BatchFiles: Sendable {
 
 /// An error about images that belong to another run.
 package enum BatchFilesError: ErrorWithExitStatus, Equatable {
-    /// A file was made with another teacher, seed, autoencoder or similar.
+    /// A file was made with another seed, autoencoder or similar.
     case madeOtherwise(path: String, what: String, found: String, wanted: String)
 
     package var exitStatus: ExitStatus { .runFolderUnusable }
@@ -289,9 +272,6 @@ package enum BatchFilesError: ErrorWithExitStatus, Equatable {
 
     package var description: String {
         switch self {
-        case .madeOtherwise(let path, "teacher.sha256", let found, let wanted):
-            "\(path) was made by another teacher: its weights have the hash \(found.prefix(12)), those of this run "
-                + "\(wanted.prefix(12)); move the folder away to make the images again"
         case .madeOtherwise(_, let what, _, _) where Self.ofData[what] != nil:
             "\(Self.ofData[what] ?? what) have changed since the run began; begin again with --fresh, or use the old ones"
         case .madeOtherwise(let path, let what, let found, let wanted):

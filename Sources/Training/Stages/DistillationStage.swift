@@ -14,7 +14,9 @@ package final class DistillationStage: TrainingStage {
     package let checkpointInterval: Int
     package let networks: [TrainedNetwork]
     /// False in a benchmark, whose random numbers may lie where somebody's features are not defined.
-    package var hasRealExamples = true
+    package var hasRealExamples = true {
+        didSet { if !hasRealExamples { regression?.sampler = nil } }
+    }
 
     private static let student = 0
     private static let critic = 1
@@ -31,7 +33,7 @@ package final class DistillationStage: TrainingStage {
     package let data: TrainingExamples
     private let classes: Int
     private let seed: UInt64
-    private let regression: Regression?
+    private var regression: TeacherPairs?
     let observables: RealObservables?
     private let further: [(name: StudentLoss, loss: any FurtherLoss)]
     /// Theirs are the networks after the critic.
@@ -39,16 +41,6 @@ package final class DistillationStage: TrainingStage {
     private var shares: GradientShares
     private var leastDistance: Double?, bestUpdates: Double?
     private let evaluated: ExportedValues
-
-    /// The targets of the regression loss, and the distance between them and the student's images.
-    package struct Regression {
-        package let pairs: TeacherPairs
-        package let distance: SampleDistance
-
-        package init(pairs: TeacherPairs, distance: @escaping SampleDistance) {
-            (self.pairs, self.distance) = (pairs, distance)
-        }
-    }
 
     private struct Microbatch {
         let turn: Turn, kind: StepKind
@@ -64,7 +56,7 @@ package final class DistillationStage: TrainingStage {
         _ configuration: DistillationConfiguration, denoiser: Denoiser, trained: NetworkWeights,
         start: NetworkWeights? = nil, precision: PrecisionConfiguration = .init(), classes: Int,
         data: TrainingExamples,
-        regression: Regression? = nil, inputs: LossInputs? = nil,
+        regression: TeacherPairs? = nil, inputs: LossInputs? = nil,
         evaluated: ExportedValues = .average, seed: UInt64,
         owner: Owner? = nil
     ) {
@@ -213,13 +205,9 @@ package final class DistillationStage: TrainingStage {
         microbatch.images = result.images
         metrics[StudentLoss.matching.metric] = result.matching?.loss ?? 0
         metrics[StudentLoss.gan.metric] = result.adversarialLoss ?? 0
-        if let regression {
-            let pairs = try regression.pairs.draw(
-                microbatchSize, call: call, seed: seed, step: turn.step, firstSample: turn.firstSample)
-            metrics[Self.regressionLoss] = step.sampler.regressionGradient(
-                pairs, weights.student, weight: Float(configuration.regressionWeight), distance: regression.distance,
-                gradient: gradient)
-        }
+        metrics[Self.regressionLoss] = try regression?.accumulate(
+            step.sampler, weights.student, update: studentUpdates, microbatch: turn.firstSample / microbatchSize,
+            weight: Float(configuration.regressionWeight), gradient: gradient)
         let (made, real): (SampleStatistics, SampleStatistics) =
             if let deviation = data.source.standardisedDeviation {
                 (SampleStatistics(arrays: result.images, batch: batch), .arrays(deviation: deviation))

@@ -96,7 +96,7 @@ package struct MissingTeacher: ErrorWithExitStatus {
 }
 
 extension NetworkWeights {
-    /// SHA-256 over names and values, lower-case hexadecimal. Checkpoints and pairs store it to name their teacher.
+    /// SHA-256 over names and values, lower-case hexadecimal. Checkpoints store it to name their teacher.
     var sha256: String {
         var hasher = SHA256Hasher()
         for (name, value) in named {

@@ -9,9 +9,6 @@ package import DMDTensors
 /// Gives the student its start: it learns to return what the teacher's sampler makes of the same noise (Yin et al. 2024,
 /// appendix F, for SDXL in one call). Distribution matching only improves samples near those that the student draws already, so
 /// it cannot find the kinds of examples that a first blurred guess lacks.
-///
-/// The teacher draws on the way, and nothing is stored. Steps take turns among some batches of pairs, until each has served
-/// `reuse` times.
 package final class ImitationStage: TrainingStage {
     package let name = "imitate"
     package let goal: StageDeclaration.Goal
@@ -21,15 +18,8 @@ package final class ImitationStage: TrainingStage {
     package let networks: [TrainedNetwork]
     package let data: TrainingExamples
 
-    private let step: DistillationStep
-    private let teacher: FrozenTeacher, sampler: any TeacherSampler
-    private let settings: ImitationConfiguration
-    private let distance: SampleDistance
-    private let seed: UInt64
-    /// The pairs in use, by their first sample. They follow from it, so a restart makes them again.
-    private var pairs: [Int: NoiseSamplePairs] = [:]
-
-    private static let batchesInTurn = ImitationConfiguration.batchesInTurn
+    private let sampler: StudentSampler
+    private var pairs: TeacherPairs
 
     /// The student starts from `trained`, the weights of the teacher's network.
     init(
@@ -39,15 +29,19 @@ package final class ImitationStage: TrainingStage {
         let (settings, distil) = (configuration.imitate, configuration.distil)
         (goal, checkpointInterval) = (.steps(count: settings.steps), settings.checkpointEverySteps)
         (microbatches, batch) = (distil.microbatches, distil.batch)
-        (self.data, self.seed, self.settings, sampler) = (data, seed, settings, configuration.imitationSampler)
-        teacher = FrozenTeacher(distil, denoiser: denoiser, trained: trained)
-        step = DistillationStep(denoiser, distil)
+        let step = DistillationStep(denoiser, distil)
+        (self.data, sampler) = (data, step.sampler)
         let network = configuration.network
         // Numbers that a transform puts before the array lie on no grid.
         let axes = network.exampleShape.count == denoiser.shape(1).count ? network.exampleShape.gridAxes : []
-        distance =
-            settings.distance == .squares
-            ? meanSquaredDistance : detailDistance(axes: axes, deviation: Float(network.drawnDeviation))
+        pairs = TeacherPairs(
+            teacher: FrozenTeacher(distil, denoiser: denoiser, trained: trained),
+            sampler: configuration.imitationSampler,
+            data: data, noise: RandomStream(seed: seed, purpose: .imitationNoise),
+            schedule: configuration.imitationSchedule,
+            distance: settings.distance == .squares
+                ? meanSquaredDistance : detailDistance(axes: axes, deviation: Float(network.drawnDeviation)),
+            settings: distil, clipsSamples: settings.clipsSamples)
         var optimizer = AdamWConfiguration()
         (optimizer.matrices, optimizer.beta2) = (distil.optimizer, 0.99)
         optimizer.maxGradientNorm = Float(distil.maxGradientNorm)
@@ -62,29 +56,11 @@ package final class ImitationStage: TrainingStage {
     package func accumulate(
         network: Int, step index: Int, kind: StepKind, microbatch: Int, gradient: Tensor
     ) throws -> [String: Float] {
-        let round = index / (Self.batchesInTurn * settings.reuse)
-        let number = round * Self.batchesInTurn + index % Self.batchesInTurn
-        let first = number * batch + microbatch * microbatchSize
-        let own = try pairs[first] ?? makePairs(first: first, number: number, microbatch: microbatch)
-        let isLastUse = (index / Self.batchesInTurn + 1).isMultiple(of: settings.reuse)
-        pairs[first] = isLastUse ? nil : own
+        let weights = networks[0].optimizer.weights
         return [
-            "loss": step.sampler.regressionGradient(
-                own, networks[0].optimizer.weights, weight: 1, distance: distance, gradient: gradient)
+            "loss": try pairs.accumulate(
+                sampler, weights, update: index, microbatch: microbatch, weight: 1, gradient: gradient)
         ]
-    }
-
-    private func makePairs(first: Int, number: Int, microbatch: Int) throws -> NoiseSamplePairs {
-        let (real, known) = try data.batch(first: first, count: microbatchSize)
-        let sigmas = step.sampler.sigmas
-        let call = DistillationDraws.call(among: sigmas.indices, microbatch: microbatch, start: number)
-        var input = RandomStream(seed: seed, purpose: .pairNoise).normal(real.shape, step: 1, firstSample: first)
-        let condition = step.denoiser.condition(known, ofNoise: input)
-        let made = sampler.sample(
-            teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigmas[call]] : []
-        ) { input = $0 }
-        let targets = settings.clipsSamples ? teacher.clipped(made, condition) : made
-        return NoiseSamplePairs(call: call, noise: input, images: targets, condition: condition)
     }
 
     /// It reads only the conditions of examples, and only now and then.

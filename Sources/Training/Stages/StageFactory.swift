@@ -71,10 +71,12 @@ package struct StageFactory {
             data: TrainingExamples(examples, seed: studentSeed), seed: studentSeed, owner: owner)
     }
 
-    /// `start` is the result of ``imitation(of:_:)``, if the run has that stage. Throws: if the data cannot be read.
+    /// `start` is the result of ``imitation(of:_:)``, if the run has that stage. `distance` is that of the regression loss.
+    ///
+    /// Throws: if the data cannot be read.
     package func distillation(
         of trained: NetworkWeights, from start: NetworkWeights? = nil, _ examples: any ExampleSource,
-        regression: DistillationStage.Regression? = nil
+        distance: @escaping SampleDistance = meanSquaredDistance
     ) throws -> DistillationStage {
         let data = TrainingExamples(examples, seed: studentSeed)
         var inputs = LossInputs(configuration.distil, seed: studentSeed)
@@ -83,6 +85,14 @@ package struct StageFactory {
             inputs.observables = try realObservables(data, teacher: trained)
         }
         if configuration.distil.featureShare > 0 { inputs.features = try features(data) }
+        let regression = configuration.regressionSchedule.map {
+            TeacherPairs(
+                teacher: FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained),
+                sampler: configuration.pairSampler, data: data,
+                noise: RandomStream(seed: studentSeed, purpose: .regressionNoise),
+                schedule: $0, distance: distance, settings: configuration.distil,
+                clipsSamples: configuration.imitate.clipsSamples)
+        }
         return DistillationStage(
             configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
             classes: configuration.network.trainedLabelCount, data: data, regression: regression, inputs: inputs,
@@ -95,17 +105,6 @@ package struct StageFactory {
         let steps = StageSteps(imitation(of: trained, examples), configuration, SelfCommunicator())
         for step in 0..<configuration.imitate.steps { _ = try steps.take(step, .single) }
         return try steps.result()
-    }
-
-    /// The regression on the run's pairs, which are made in memory unless it has them. Nil if the run has no such loss, or if its
-    /// distance needs the classifier.
-    package func regression(on trained: NetworkWeights, _ examples: any ExampleSource) throws
-        -> DistillationStage.Regression?
-    {
-        let settings = configuration.distil
-        guard settings.regressionWeight > 0, settings.regressionDistance == .mse else { return nil }
-        let source = PairSource(configuration, FrozenTeacher(settings, denoiser: denoiser, trained: trained), examples)
-        return .init(pairs: try (try? source.stored()) ?? source.made(), distance: meanSquaredDistance)
     }
 
     /// The way from the networks' numbers to examples as `distil.features` reads them.

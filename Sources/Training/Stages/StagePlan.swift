@@ -19,7 +19,6 @@ package struct StagePlan: Sendable, Equatable {
         var stages: [RunStage] = kind.isPrepared ? [.prepare] : []
         if !configuration.teacher.isGiven { stages.append(.teacher) }
         if needsClassifier { stages.append(.classifier) }
-        if regresses { stages.append(.pairs) }
         if configuration.imitate.steps > 0 { stages.append(.imitate) }
         stages.append(.distil)
         if !isProbe { stages.append(.evaluate) }
@@ -31,9 +30,7 @@ package struct StagePlan: Sendable, Equatable {
     /// Throws an error about the command line if this run has no stage `last`.
     package func checkContains(_ last: RunStage?) throws(ConfigurationError) {
         guard let last, !contains(last) else { return }
-        let problem =
-            "this run has no stage \(last.rawValue); it has \(names.joined(separator: ", "))"
-            + (last == .pairs ? " (distil.regressionWeight is 0; set it above 0 to have pairs)" : "")
+        let problem = "this run has no stage \(last.rawValue); it has \(names.joined(separator: ", "))"
         throw .faulty([ConfigurationFault(location: "--until", key: "", problem: problem)])
     }
 }

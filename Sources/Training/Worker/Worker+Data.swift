@@ -30,7 +30,7 @@ extension Worker {
                 if outdated > 0 { try lead.notice("the settings of the prepared data have changed; making them again") }
             }
         }
-        try makeMissing(preparation.parts, stage: .prepare)
+        try makeMissing(preparation.parts)
         for part in preparation.parts { try checkLeftOut(part.files, of: source) }
         // Training cannot reuse this memory, because its tensors have other sizes.
         StoragePool.releaseUnused()
@@ -47,7 +47,7 @@ extension Worker {
     }
 
     /// Calls `body` on rank 0 before the others do, which then find its results in the ``RunCache``. Collective.
-    func leadFirst<Result>(_ othersWait: Bool = true, _ body: () throws -> Result) throws -> Result {
+    private func leadFirst<Result>(_ othersWait: Bool, _ body: () throws -> Result) throws -> Result {
         guard othersWait else { return try body() }
         if lead != nil { RunCache(configuration).create() }
         let first = try lead.map { _ in try body() }
@@ -79,7 +79,7 @@ extension Worker {
     /// ranks. Good files are kept. Damaged ones are reported and made again.
     ///
     /// Throws: `BatchFilesError` if there are images of another origin.
-    func makeMissing(_ parts: [Preparation.Part], stage: RunStage) throws {
+    private func makeMissing(_ parts: [Preparation.Part]) throws {
         if try communicator.broadcast(value: lead != nil && parts.allSatisfy(\.files.areComplete)) { return }
         var damage: [String] = []
         let missing = try parts.map { part in
@@ -88,13 +88,13 @@ extension Worker {
             return try communicator.allGather(value: missing).joined().sorted()
         }
         for fault in try communicator.gather(value: damage).joined() { try lead?.notice("\(fault); making it again") }
-        try make(missing, of: parts, stage: stage.rawValue)
+        try make(missing, of: parts)
         for part in parts where lead != nil { try part.files.noteComplete() }
         try communicator.barrier()
     }
 
-    private func make(_ missing: [[Int]], of parts: [Preparation.Part], stage name: String) throws {
-        let count = missing.joined().count
+    private func make(_ missing: [[Int]], of parts: [Preparation.Part]) throws {
+        let (name, count) = (RunStage.prepare.rawValue, missing.joined().count)
         guard count > 0 else { return }
         try lead?.beginStage(
             StageDeclaration(
@@ -115,20 +115,5 @@ extension Worker {
         }
         try communicator.barrier()
         try lead?.stageFinished(name, step: count)
-    }
-
-    /// Returns the pairs of noise and the teacher's image, and makes the missing ones. Collective.
-    ///
-    /// Throws: `BatchFilesError` if there are pairs of another teacher.
-    func preparePairs(_ source: PairSource) throws -> TeacherPairs {
-        if let lead, !source.files.areComplete {
-            // Before the student has learnt from them, the settings may change.
-            if !folder.hasSaved(.distil), try source.files.removeFiles(where: source.identity.hasOtherSettings) > 0 {
-                try lead.notice("the settings of the pairs have changed; making them again")
-            }
-        }
-        let part = Preparation.Part(files: source.files) { range, _ in BatchFiles.Batch(try source.images(range)) }
-        try makeMissing([part], stage: .pairs)
-        return try source.stored()
     }
 }

@@ -118,9 +118,6 @@ package final class Worker {
 
         // The student may learn captions without pictures.
         let practised = try configuration.openPrompts() ?? examples
-        let pairs =
-            plan.contains(.pairs)
-            ? try preparePairs(leadFirst { PairSource(configuration, teacher.distilled, practised) }) : nil
         let bindings =
             plan.contains(.imitate) || plan.contains(.distil) ? ["teacher.sha256": sha256(of: teacher.distilled)] : [:]
         var start: NetworkWeights?
@@ -131,8 +128,7 @@ package final class Worker {
         guard plan.contains(.distil) else { return .finished }
 
         let distillation = try factory.distillation(
-            of: teacher.trained, from: start.take(), practised,
-            regression: pairs.map { .init(pairs: $0, distance: sampleDistance(measures)) })
+            of: teacher.trained, from: start.take(), practised, distance: sampleDistance(measures))
         let student = try complete(distillation, bindings: bindings) {
             var watch = Watch(
                 measurement: measures.map {

@@ -104,7 +104,6 @@ package struct GanWeightCalibration {
         let teacher = try StoredTeacher(configuration, denoiser: denoiser)
         let factory = StageFactory(configuration)
         let start = try factory.imitated(teacher.weights, examples)
-        let regression = try factory.regression(on: teacher.weights, examples)
 
         let steps = schedule.step(ofStudentUpdate: measured.upperBound - 1) + 1
         var rounds: [Round] = []
@@ -113,7 +112,7 @@ package struct GanWeightCalibration {
             var tried = configuration
             tried.distil.ganWeight = .fixed(weight)
             let stage = try StageFactory(tried).distillation(
-                of: teacher.weights, from: start, examples, regression: regression)
+                of: teacher.weights, from: start, examples)
             let number = rounds.count + 1
             let round = try measure(stage, weight: weight, steps: steps) { step in
                 report(

@@ -138,27 +138,6 @@ struct SupervisedRun {
     }
 }
 
-struct PairsCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "pairs",
-        abstract: "Run until the teacher has made the noise-sample pairs for the regression loss.",
-        discussion: "Use dmd2 run to continue. Existing pairs are kept.")
-
-    @Argument(help: "The configuration or run folder, with distil.regressionWeight above 0.")
-    var config: String
-
-    @OptionGroup var options: RunOptions
-
-    func run() async throws {
-        let code = try await Launcher.inFirstTask { settings in
-            var run = SupervisedRun(path: config, options: options, last: .pairs)
-            run.options.overrides.assignments += settings
-            return try await run.run()
-        }
-        throw ExitCode(code)
-    }
-}
-
 /// The text that is printed after a run has ended well.
 struct RunEnding {
     let folder: RunFolder
@@ -203,7 +182,7 @@ struct RunEnding {
         let samples = (try? FileManager.default.contentsOfDirectory(atPath: layout.samples)) ?? []
         let images = samples.filter { $0.hasSuffix(".png") }.sorted().map { "\(layout.samples)/\($0)" }
         let results = isComplete ? [layout.evaluation, layout.report, layout.realExamples] : [layout.report]
-        return (results + images + [layout.pairs, layout.journal])
+        return (results + images + [layout.journal])
             .filter(FileManager.default.fileExists(atPath:))
     }
 }

@@ -237,7 +237,7 @@ struct LaunchForecastTests {
     @Test("A run takes the sum of its stages, and each of them the time of its network calls")
     func stages() throws {
         var configuration = RunConfiguration(name: "digits")
-        (configuration.distil.regressionWeight, configuration.distil.pairs) = (1, 1000)
+        (configuration.distil.regressionWeight, configuration.distil.pairs, configuration.distil.batch) = (1, 1024, 128)
         var data = DataForecast(evaluated: 500)
         data.preparationSeconds = 7
         let row = try forecast(configuration, ranks: [2], data: data).launches[0]
@@ -249,11 +249,14 @@ struct LaunchForecastTests {
         #expect(abs((seconds["teacher"] ?? 0) - steps * (row.teacher_step_seconds + 8e-4)) < 1e-6)
         #expect(seconds["distil"] == row.distil_hours * 3600)
 
-        // 100 GFLOP/s. The ranks share 1,000 images of 35 calls, in batches of 125. For the evaluation they share 500 of these,
+        // 100 GFLOP/s. The ranks share 1,024 images of 35 calls, or half as many. For the evaluation they share 500 of these,
         // and 500 of one call.
         let work = StepWork(configuration).passes
         func image(_ pass: Pass) -> Double { work[pass, default: [:]].sum(\.operations) / 125 / 1e11 }
-        #expect(abs((seconds["pairs"] ?? 0) / (500 * 35 * image(.teacherCall)) - 1) < 1e-4)
+        var fewer = configuration
+        fewer.distil.pairs = 512
+        let saved = try (row.distil_hours - forecast(fewer, ranks: [2], data: data).launches[0].distil_hours) * 3600
+        #expect(abs(saved / (256 * 35 * image(.teacherCall)) - 1) < 1e-4)
         let evaluation = 1 + 250 * (36 * image(.teacherCall) + 2 * image(.judgement))
         #expect(abs((seconds["evaluate"] ?? 0) / evaluation - 1) < 1e-4)
     }

@@ -60,18 +60,14 @@ struct GanWeightCalibrationTests {
         #expect(progress.last?.round == result.rounds.count && progress.last?.steps == 17)
     }
 
-    @Test("The calibration has the run's imitation, and its pairs even if their files are gone")
+    @Test("The calibration has the run's imitation, and its pairs")
     func startAndPairs() throws {
         let run = TemporaryRun()
         var configuration = Self.configuration(run, weight: 0.04)
         (configuration.imitate.steps, configuration.distil.regressionWeight, configuration.distil.pairs) = (3, 2, 24)
         let ratio = try Self.health(configuration).gradientRatio
-        func calibrated() throws -> Double? {
-            try GanWeightCalibration(configuration, fraction: 0.5, updates: 8).run().configured_gradient_ratio
-        }
-        #expect(try calibrated() == ratio)
-        try FileManager.default.removeItem(atPath: RunFolderLayout(run.folder).pairs)
-        #expect(try calibrated() == ratio)
+        #expect(
+            try GanWeightCalibration(configuration, fraction: 0.5, updates: 8).run().configured_gradient_ratio == ratio)
     }
 
     @Test("Without a GAN, the calibration starts from its own weight, and says that the run had none")
