@@ -49,7 +49,7 @@ struct CheckpointExportCommand: ParsableCommand {
     @Option(help: "The step of the checkpoint; dmd2 checkpoint ls lists them.")
     var step: Int?
 
-    @Option(help: "The file or folder to write. An existing file is replaced.")
+    @Option(help: "The file or folder to write. An existing file is replaced, but no folder.")
     var output: String
 
     @OptionGroup var host: HostProgramOptions
