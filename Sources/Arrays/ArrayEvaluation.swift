@@ -102,7 +102,9 @@ extension ArrayKind {
         try VerdictCost(
             configuration, shape: judgedShape(of: examples),
             width: max(examples.elementCount, judgedObservables(of: examples).names.count),
-            mostExamples: mostJudged(of: examples))
+            mostExamples: mostJudged(of: examples),
+            hasNumericConditions: (examples.arrayData?.conditionFields ?? fields(of: savedTransform()).conditions)
+                .haveNumbers)
     }
 
     package func evaluate(_ stage: EvaluationStage) throws { try ArrayEvaluation(self, stage).finish() }
@@ -137,6 +139,8 @@ extension ArrayKind {
 extension [Field] {
     /// True for a table, whose numbers are different quantities.
     fileprivate var areColumns: Bool { allSatisfy { $0.width == 1 } }
+    /// False if all are classes.
+    var haveNumbers: Bool { contains { $0.words == nil } }
 }
 
 /// The held-out examples, the samples for their conditions, and as many training examples.

@@ -81,9 +81,9 @@ struct JudgedArrays: JudgedData {
     }
 
     /// A right sample for the numbers of a training example, such as its coarse map, lies next to it without being a copy.
-    var searchableCount: Int {
-        fields.conditions.allSatisfy { $0.words != nil } ? indices.count : testingPlaces.count
-    }
+    var searchableCount: Int { hasNumericConditions ? testingPlaces.count : indices.count }
+
+    var hasNumericConditions: Bool { fields.conditions.haveNumbers }
 
     /// Copies are sought in the numbers that the networks learn. But whitened ones are mostly grain, and their nearest example
     /// does not look near.

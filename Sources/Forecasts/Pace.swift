@@ -1,5 +1,6 @@
 package import DMDConfiguration
 import DMDDiffusion
+import DMDJobs
 package import DMDRuns
 import DMDTraining
 
@@ -80,7 +81,8 @@ package struct Pace: Sendable {
     private func watchingSeconds(_ run: RunConfiguration) -> Double {
         let (distil, every, each) = (run.distil, run.evaluate.everyStudentUpdates, studentSeconds(run))
         let measurements = every > 0 ? Double(distil.studentUpdates / every) : 0
-        let comparisons = distil.keepsBest ? Double(BestStudent.comparisons) : 0
+        let comparisons =
+            distil.keepsBest ? Double(BestStudent.comparisons * BestStudent.samplesForEachExample(of: run.kind)) : 0
         let checkpoints = distil.checkpointEverySteps > 0 ? 1 + (distil.steps - 1) / distil.checkpointEverySteps : 1
         return shared(run.evaluate.inLoopImages, run) * (measurements * (each + judgement) + comparisons * each)
             + Double(1 + checkpoints) * sheetSeconds(each: each, batch: distil.batch / distil.microbatches)

@@ -2,6 +2,7 @@ import DMDConfiguration
 import DMDCoordination
 import DMDDatasets
 import DMDDiffusion
+import DMDEvaluation
 import DMDExport
 import DMDFiles
 import DMDJobs
@@ -106,6 +107,20 @@ struct ShortRecipeTests {
         }
         #expect(kept == [0, 1, 1, 3, 3])
         #expect(stage.result.onHost.pointer[0] == 3 && stage.progress?.weights.onHost.pointer[0] == 4)
+    }
+
+    @Test("Small losses in duels do not add up, and a lost duel is forgotten")
+    func duels() throws {
+        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.student) = (true, .best) }.configuration
+        let factory = StageFactory(configuration)
+        let stage = try factory.distillation(
+            of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
+        let kept = [0.1, 0.008, 0.008, -0.05, 0.008].enumerated().map { number, excess in
+            stage.networks[0].optimizer.updateCount = number + 1
+            return stage.offerStudent(
+                distance: 1, standardError: 0.1, duel: .init(excess: excess, standardError: 0.001))
+        }
+        #expect(kept == [0, 2, 2, 4, 5])
     }
 
     @Test("The C file of a student of whitened series makes the library's samples")

@@ -146,13 +146,16 @@ struct VerdictTests {
     }
 
     /// The teacher has 1, 2, 4 and more calls.
-    private static func verdicts(student: Verdict, teacher: [Verdict]) -> RunVerdicts {
+    private static func verdicts(student: Verdict, teacher: [Verdict], duels: [Double] = []) -> RunVerdicts {
         RunVerdicts(
             student: student, teacher: teacher[teacher.count - 1], otherData: verdict(auc: 0.5), examples: 6000,
             copies: nil,
             comparison: [.init(role: "student", networkCalls: 1, verdict: student, secondsPerExample: 1)]
                 + teacher.enumerated().map {
-                    .init(role: "teacher", networkCalls: 1 << $0, verdict: $1, secondsPerExample: exp2(Double($0)))
+                    .init(
+                        role: "teacher", networkCalls: 1 << $0, verdict: $1,
+                        duel: duels.isEmpty ? nil : .init(excess: duels[$0], standardError: 0.01),
+                        secondsPerExample: exp2(Double($0)))
                 })
     }
 
@@ -166,6 +169,14 @@ struct VerdictTests {
         #expect(few.contains("too few to trust that") && few.contains("an AUC of 0.76 or more"))
     }
 
+    @Test("Where the AUCs cannot rank student and teacher, their duel does")
+    func duel() {
+        let same = Self.verdict(auc: 0.55)
+        let worth = Self.verdicts(student: same, teacher: [same, same, same], duels: [0.3, 0.1, -0.08]).worth
+        #expect(worth.hasPrefix("With 4 calls, the teacher is better than the student"), "\(worth)")
+        #expect(worth.hasSuffix("the teacher's samples are 8% nearer to the real values than the student's."))
+    }
+
     @Test("The report names the fewest calls with which the teacher is as good as the student")
     func worth() {
         func worth(_ student: Double, _ teacher: [Double]) -> String {
@@ -174,6 +185,11 @@ struct VerdictTests {
         #expect(
             worth(0.7, [1, 0.9, 0.705, 0.6])
                 == "With 4 calls, the teacher is as good as the student, as far as this test can tell, and takes 4.00 times as long."
+        )
+        let few = [0.7, 1, 0.65].map { Self.verdict(auc: $0, examples: 100) }
+        #expect(
+            Self.verdicts(student: few[0], teacher: Array(few[1...])).worth
+                == "With 2 calls, the teacher takes 2.00 times as long. It may be as good as the student: this test is too small to show a difference below 0.10 in AUC."
         )
         #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
         #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))

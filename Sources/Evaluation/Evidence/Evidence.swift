@@ -19,7 +19,7 @@ package struct Evidence: Sendable {
 package struct EvidenceReader {
     /// An example as its owner gets it.
     package struct Example {
-        let values: [Double], observables: [Float], statistics: [Float], group: Float
+        package let values: [Double], observables: [Float], statistics: [Float], group: Float
 
         /// `observables` and `statistics` are what its kind of data knows about it. The conditions belong to the latter.
         package init(values: [Double], observables: [Float] = [], statistics: [Float] = [], group: Float = 0) {
@@ -31,7 +31,7 @@ package struct EvidenceReader {
     package typealias Features = (count: Int, of: (Tensor) -> [Float])
 
     /// Those of the observables that the examples bring. In the evidence, those of their grid follow.
-    let ownNames: [String]
+    package let ownNames: [String]
     let grouping: Grouping?
     /// Nil for rows.
     let grid: GridReader?
@@ -59,6 +59,8 @@ package struct EvidenceReader {
             reading?.window.count ?? 0, self.features?.count ?? 0, 1,
         ]
     }
+
+    package var readsRows: Bool { grid == nil }
 
     /// Height, width and channels.
     var windowShape: [Int]? { grid?.layout.windowShape }

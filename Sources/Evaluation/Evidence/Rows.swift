@@ -3,6 +3,11 @@
 extension [Float] {
     var mean: Float { Float(reduce(0) { $0 + Double($1) } / Double(Swift.max(1, count))) }
 
+    /// 0 if there are no values.
+    var median: Float { isEmpty ? 0 : sorted()[count / 2] }
+    /// The median distance from the median.
+    var medianDeviation: Float { map { [median] in abs($0 - median) }.median }
+
     /// The mean and the standard deviation.
     var moments: (mean: Double, deviation: Double) {
         let mean = reduce(0) { $0 + Double($1) } / Double(count)

@@ -79,7 +79,8 @@ struct CurvePlot: WidePlot {
         // Only the means decide the vertical range, so that an outlier does not flatten the curve. The band may be cut
         // off.
         let x = lines.flatMap(\.ends)
-        let y = lines.flatMap { $0.buckets.map(\.mean) }
+        var y = lines.flatMap { $0.buckets.map(\.mean) }
+        if curve.subject == .calibration { y.append(0) }
         let horizontal = AxisScale(kind: .linear, from: x.min() ?? 0, to: x.max() ?? 1, roundingOut: false)
         let vertical = AxisScale(kind: curve.scale, from: y.min() ?? 1, to: y.max() ?? 1, roundingOut: true)
         return """

@@ -27,6 +27,7 @@ package enum Report {
             \(plots("Samples", contents, .examples))
             \(plots("Real examples", contents, .realExamples))
             \(section("Pairs of columns", contents.scatters, list: "curves") { PairPlot($0).markup })
+            \(plots("Calibration given the conditions", contents, .calibration))
             \(Self.endOfSummary)
             \(contents.rows.map(answer))
             \(contents.result.map(figures))

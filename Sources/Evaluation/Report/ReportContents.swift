@@ -19,7 +19,7 @@ package struct ReportContents: Sendable {
         /// A named sequence of points, by ascending x. Points that are not finite are left out.
         package typealias Series = (name: String, points: [(x: Double, y: Double)])
 
-        package enum Subject: Sendable { case training, data, examples, realExamples }
+        package enum Subject: Sendable { case training, data, calibration, examples, realExamples }
 
         package var title: String
         /// Each subject has a section of its own.

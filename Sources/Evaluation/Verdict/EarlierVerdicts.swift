@@ -18,6 +18,8 @@ package struct EarlierVerdicts {
                 "The student is judged worse than an earlier one. To use that, give its folder to dmd2 sample or an export: \(folder.pathForShell)"
             } else if students.allSatisfy({ $0.verdict.isWorse(than: present) }) {
                 "The student is judged better than it was."
+            } else if let blindSpot = students.compactMap({ present.blindSpot(beside: $0.verdict) }).first {
+                "The student may be as good as the best earlier one: \(blindSpot)."
             } else {
                 "The student is as good as the best earlier one, as far as this test can tell."
             }

@@ -1,5 +1,6 @@
 package import DMDCoordination
 import DMDFiles
+import Foundation
 
 /// The verdicts of a run, and whether the distillation was worth it: `verdict` in `evaluation.json`.
 package struct RunVerdicts: Encodable, Sendable {
@@ -9,15 +10,28 @@ package struct RunVerdicts: Encodable, Sendable {
         package let role: String
         package let networkCalls: Int
         package let verdict: Verdict
+        /// As the student's challenger, if the examples are rows with numbers among their conditions.
+        let duel: ConditionalDuel?
         /// On one rank. It stays out of `evaluation.json`, which is the same whenever a run is repeated.
         let secondsPerExample: Double
 
-        package init(role: String, networkCalls: Int, verdict: Verdict, secondsPerExample: Double) {
-            (self.role, self.networkCalls) = (role, networkCalls)
+        package init(
+            role: String, networkCalls: Int, verdict: Verdict, duel: ConditionalDuel? = nil, secondsPerExample: Double
+        ) {
+            (self.role, self.networkCalls, self.duel) = (role, networkCalls, duel)
             (self.verdict, self.secondsPerExample) = (verdict, secondsPerExample)
         }
 
         private enum CodingKeys: String, CodingKey { case role, verdict, networkCalls }
+
+        /// The AUCs decide. Where they cannot, the duel does.
+        fileprivate func isWorse(than student: Verdict) -> Bool {
+            verdict.isWorse(than: student) || !student.isWorse(than: verdict) && duel?.challengerIsWorse == true
+        }
+
+        fileprivate func isBetter(than student: Verdict) -> Bool {
+            student.isWorse(than: verdict) || !verdict.isWorse(than: student) && duel?.challengerIsBetter == true
+        }
     }
 
     /// `otherData` is the verdict on real examples, which shows what chance alone gives.
@@ -122,14 +136,15 @@ extension RunVerdicts {
             warnings: copies.map { $0.areSuspected ? [$0.finding(on: "student")] : [] } ?? [])
     }
 
-    ///               network calls   ms a sample     AUC   distance   coverage
-    ///     student               1        0.0120   0.611      0.120      0.951
-    ///     teacher               1        0.0120   1.000     41.300      0.002
+    ///               network calls   ms a sample   AUC against the student's   distance   coverage
+    ///     student               1        0.0120                                  0.120      0.951
+    ///     teacher               1        0.0120                      +0.389     41.300      0.002
     package func worthSection(_ run: Circumstances) -> EvaluationResult.Section {
         let rows = comparison.map {
             [
                 $0.role, NumberText.count($0.networkCalls), NumberText.figure(1000 * $0.secondsPerExample),
-                NumberText.share($0.verdict.auc), NumberText.share($0.verdict.distance),
+                $0.role == "student" ? "" : String(format: "%+.3f", $0.verdict.auc - comparison[0].verdict.auc),
+                NumberText.share($0.verdict.distance),
                 NumberText.share($0.verdict.coverage),
             ]
         }
@@ -137,27 +152,39 @@ extension RunVerdicts {
         return .init(
             title: "Was it worth it? (on \(NumberText.count(count)) \(run.noun.plural))",
             sentences: [worth] + (advice(run).map { [$0] } ?? []),
-            table: [["", "network calls", "ms a sample", "AUC", "distance", "coverage"]] + rows,
+            table: [["", "network calls", "ms a sample", "AUC against the student's", "distance", "coverage"]] + rows,
             note:
-                "Classifiers find fewer differences with fewer examples, so compare these AUCs only with each other. Times are those of one rank."
+                "A plus means that classifiers tell the teacher from the data more easily than the student. Times are those of one rank."
         )
     }
 
     /// Names the fewest calls with which the teacher is as good as the student.
     var worth: String {
         let (own, teachers) = (comparison[0], comparison.dropFirst())
-        let equal = teachers.first { !$0.verdict.isWorse(than: own.verdict) }
+        let equal = teachers.first { !$0.isWorse(than: own.verdict) }
         let rival = equal ?? comparison[comparison.count - 1]
         let calls = counted(rival.networkCalls, "call")
         let ratio = NumberText.figure(rival.secondsPerExample / own.secondsPerExample)
-        let measure =
-            own.verdict.isSaturated && rival.verdict.isSaturated
-            ? " This goes by the distance, since classifiers tell both from the data nearly always." : ""
+        var measure = ""
+        if own.verdict.isSaturated && rival.verdict.isSaturated {
+            measure = " This goes by the distance, since classifiers tell both from the data nearly always."
+        }
+        if let duel = rival.duel, duel.challengerIsWorse || duel.challengerIsBetter {
+            measure += String(
+                format:
+                    " Given the conditions, the teacher's samples are %.0f%% %@ the real values than the student's.",
+                100 * abs(duel.excess),
+                duel.excess > 0 ? "further from" : "nearer to")
+        }
         guard equal != nil else {
             return "The student is nearer to the data than its teacher with \(calls), and \(ratio) times as fast."
                 + measure
         }
-        let isBetter = own.verdict.isWorse(than: rival.verdict)
+        let isBetter = rival.isBetter(than: own.verdict)
+        if !isBetter, let blindSpot = own.verdict.blindSpot(beside: rival.verdict) {
+            return
+                "With \(calls), the teacher takes \(ratio) times as long. It may be as good as the student: \(blindSpot)."
+        }
         let fact =
             "With \(calls), the teacher is "
             + (isBetter ? "better than the student" : "as good as the student, as far as this test can tell")
@@ -172,10 +199,16 @@ extension RunVerdicts {
         if copies?.areFound == true {
             return "Against copies, give it more \(run.noun.plural), or train for a shorter time."
         }
-        guard !student.passes, student.auc > 0.55 else { return nil }
-        if student.isWorse(than: teacher) {
+        let losesDuel =
+            !run.samplesAreGiven && !teacher.isWorse(than: student) && comparison.last?.duel?.challengerIsBetter == true
+        guard losesDuel || !student.passes && student.auc > 0.55 else { return nil }
+        if losesDuel || student.isWorse(than: teacher) {
             return
                 "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more network calls."
+        }
+        if student.auc > teacher.auc, let blindSpot = student.blindSpot(beside: teacher) {
+            return
+                "The student may be behind its teacher: \(blindSpot). More \(run.noun.plural) in evaluate.images would tell."
         }
         if run.dataAreSamples || run.isGuided { return nil }
         if run.samplesAreGiven {

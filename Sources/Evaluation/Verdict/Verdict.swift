@@ -51,6 +51,13 @@ package struct Verdict: Codable, Sendable, Equatable {
         Verdict(judges + further, distance: distance, coverage: coverage, differences: differences + found)
     }
 
+    package func adding(_ result: ConditionalTest.Result?) -> Verdict {
+        // These findings come first, because a terminal shows only three, and no other test can make them.
+        Verdict(
+            judges + (result.map { [$0.opinion] } ?? []), distance: distance, coverage: coverage,
+            differences: (result?.differences ?? []) + differences)
+    }
+
     /// From this AUC on, it says little about how far samples are from the data.
     package var isSaturated: Bool { auc > 0.95 }
 
@@ -58,7 +65,17 @@ package struct Verdict: Codable, Sendable, Equatable {
     /// both AUCs are near 1, the distance must be greater by a fifth.
     package func isWorse(than other: Verdict) -> Bool {
         if isSaturated && other.isSaturated { return distance > 1.2 * max(other.distance, Self.distanceOfChance) }
-        return auc > other.auc + hypot(auc - lowest, other.auc - other.lowest)
+        return auc > other.auc + margin(beside: other)
+    }
+
+    /// By so much, chance may set the two AUCs apart.
+    private func margin(beside other: Verdict) -> Double { hypot(auc - lowest, other.auc - other.lowest) }
+
+    /// The difference of the AUCs that ``isWorse(than:)`` may have missed, if it is too large to call both equally good.
+    func blindSpot(beside other: Verdict) -> String? {
+        let margin = margin(beside: other)
+        guard margin > 0.05, !(isSaturated && other.isSaturated) else { return nil }
+        return String(format: "this test is too small to show a difference below %.2f in AUC", margin)
     }
 
     /// A test that could miss a higher AUC than this is too weak to trust.

@@ -30,6 +30,11 @@ package final class Drawing {
             Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise, batch: batch)
     }
 
+    /// The same generator for another condition.
+    func forOther(_ condition: Condition, _ configuration: RunConfiguration) -> Drawing {
+        Drawing(role, networkCalls: networkCalls, condition, configuration, generate: generate)
+    }
+
     /// A batch of `evaluate.batch` samples, or its beginning.
     ///
     /// Throws: if one is not finite.

@@ -179,7 +179,10 @@ package final class EvaluationStage {
         try AtomicFile.write(result.text + "\n", to: folder.evaluationTable)
         for warning in result.omissions + result.sections.flatMap(\.warnings) { try control.lead?.notice(warning) }
         try control.lead?.stageFinished(Self.name, step: taskCount)
-        try writeReport(result, samplesMayBeCopies: mayBeCopies, illustrate)
+        try writeReport(result, samplesMayBeCopies: mayBeCopies) {
+            $0.curves += judged?.calibration ?? []
+            try illustrate(&$0)
+        }
     }
 
     /// Lets both generators draw some captions of the data, and shows the pictures side by side in `report.html`. It

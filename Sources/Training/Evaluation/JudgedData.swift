@@ -17,6 +17,9 @@ package protocol JudgedData {
     /// The samples of so many first places may be searched for copies. By default all.
     var searchableCount: Int { get }
 
+    /// True if some conditions are numbers, so that hardly two examples have the same. By default false.
+    var hasNumericConditions: Bool { get }
+
     /// The sample of each place that the teacher's owner has drawn, in the networks' numbers. By default nil, and the run draws them.
     var givenSamples: Tensor? { get }
 
@@ -37,6 +40,7 @@ package protocol JudgedData {
 
 extension JudgedData {
     package var givenSamples: Tensor? { nil }
+    package var hasNumericConditions: Bool { false }
     package var searchableCount: Int { indices.count }
 }
 

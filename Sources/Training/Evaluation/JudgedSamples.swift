@@ -20,6 +20,9 @@ package final class JudgedSamples {
     /// Nil if there are too few examples. A kind of data may add what its own tests find.
     package var verdicts: RunVerdicts?
 
+    /// The rank histograms of the observables, if they were compared given the conditions.
+    private(set) var calibration: [ReportContents.Curve] = []
+
     private let stage: EvaluationStage, data: any JudgedData
     /// The time in which an example gets from the networks' numbers to those of the data.
     private var decodingSeconds = Double.infinity
@@ -34,7 +37,8 @@ package final class JudgedSamples {
         (self.stage, self.data, drawings) = (stage, data, stage.drawings(condition))
         drawings.teacher.given = data.givenSamples
         let (count, fewer) = (data.indices.count, RunVerdicts.comparedCount(of: data.indices.count))
-        try stage.begin(examples: 3 * count + 2 * condition.count + configuration.fewStepSamplers.count * fewer)
+        let (rivals, members) = (configuration.fewStepSamplers.count, ensembleCount * ConditionalTest.memberCount)
+        try stage.begin(examples: 3 * count + 2 * condition.count + rivals * fewer + (2 + rivals) * members)
         // Files of arrays are often compressed in large pieces.
         let batch = max(1, min(500, (1 << 22) / stage.examples.source.elementCount))
         real = try evidence(at: places, of: "the data", batch: batch) {
@@ -109,19 +113,70 @@ package final class JudgedSamples {
         let isGuided = configuration.evaluate.teacherGuidance > 1 && configuration.distil.teacherGuidance > 1
         let guided = isGuided ? [test(of: order(drawn.student), against: drawn.teacher, order)] : []
         let tests = whole + rivals.map { test(of: $0.1, against: real, short) } + guided
-        let found = try ranks.map(Array(tests.enumerated())) { number, test in
+        var found = try ranks.map(Array(tests.enumerated())) { number, test in
             test.verdict(seed: configuration.run.seed) { stage.advance(by: 0) }
                 .adding(differences: number < whole.count ? test.differences() : [])
         }
+        let conditional = try judgeGivenConditions(rivals.map(\.0), order)
+        for (place, result) in zip(whole.count..., conditional) { found[place] = found[place].adding(result) }
+        found[0] = found[0].adding(conditional[0])
+        if data.givenSamples == nil { found[1] = found[1].adding(conditional[conditional.count - 1]) }
         var verdicts = RunVerdicts(
             student: found[0], teacher: found[1], otherData: found[2], examples: real.count, copies: copies?.student,
-            comparison: zip(rivals.map(\.0), found[whole.count...]).map {
+            comparison: rivals.map(\.0).enumerated().map {
                 .init(
-                    role: $0.role, networkCalls: $0.networkCalls, verdict: $1,
-                    secondsPerExample: $0.secondsPerExample + decodingSeconds)
+                    role: $1.role, networkCalls: $1.networkCalls, verdict: found[whole.count + $0],
+                    duel: conditional[$0]?.duel,
+                    secondsPerExample: $1.secondsPerExample + decodingSeconds)
             }, againstGuidedTeacher: isGuided ? found.last : nil)
         if let copies { verdicts.add(differences: copies.map(\.differences)) }
         return verdicts
+    }
+
+    /// How many of the tested places get an ensemble of samples.
+    private var ensembleCount: Int {
+        let wanted = VerdictCost.ensembleCount(of: data.indices.count, areRows: data.reader.readsRows)
+        return data.hasNumericConditions ? min(wanted, data.testingPlaces.count) : 0
+    }
+
+    /// What a ``ConditionalTest`` finds for each generator, of which the student is the first and the whole teacher the last. Nil if
+    /// there is no such test, or if a sample is not finite.
+    private func judgeGivenConditions(_ generators: [Drawing], _ order: Order) throws -> [ConditionalTest.Result?] {
+        let places = Array(order.places.filter(Set(data.testingPlaces).contains).prefix(ensembleCount))
+        // The other judges see classes well.
+        let observed = data.reader.ownNames.indices.filter { column in
+            Set(places.map { real[$0].observables[column] }).count > 2
+        }
+        .spread(atMost: ConditionalTest.mostObservables)
+        guard places.count >= TwoSampleTest.fewestExamples, !observed.isEmpty else {
+            return generators.map { _ in nil }
+        }
+        let members = places.flatMap { repeatElement($0, count: ConditionalTest.memberCount) }
+        let (names, condition) = (observed.map { data.reader.ownNames[$0] }, try data.condition(of: members))
+        let tests = generators.map { generator in
+            let drawing = generator.forOther(condition, configuration)
+            let samples = try? stage.rows(members.count, width: observed.count) { range in
+                let values = try data.values(
+                    of: drawing.samples(range), byStudent: generator === drawings.student, range, among: members)
+                return try zip(values, members[range]).flatMap { values, place in
+                    let all = try data.example(values, at: place, of: "the " + drawing.role).observables
+                    return observed.map { all[$0] }
+                }
+            }
+            return samples.map {
+                ConditionalTest(
+                    names: names, real: places.map { place in observed.map { real[place].observables[$0] } },
+                    samples: Tensor($0, Shape(members.count, observed.count)).rows)
+            }
+        }
+        let results = try ranks.map(Array(tests.enumerated())) { number, test in
+            defer { stage.advance(by: 0) }
+            return test?.result(
+                seed: configuration.run.seed, against: number > 0 && data.reader.readsRows ? tests[0] : nil)
+        }
+        let teacher = data.givenSamples == nil ? results[results.count - 1] : nil
+        calibration = results[0].map { ReportContents.Curve.rankHistograms(names, student: $0, teacher: teacher) } ?? []
+        return results
     }
 
     /// The verdicts in the fields of `certificate`.

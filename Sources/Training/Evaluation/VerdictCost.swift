@@ -16,11 +16,20 @@ package struct VerdictCost: Sendable, Equatable {
     private let drawnWidth: Int, placeBytes: Int
     /// Those of the teacher's short samplers.
     private let fewCalls: [Int]
+    /// Those of the teacher's own sampler and of the student together; 0 if they draw no ensembles.
+    private let ensembleCalls: Int, areRows: Bool
 
     /// `shape` is nil for rows. `width` counts the numbers of an example, and each class of a column.
     ///
     /// The times are those of a slow core, a Xeon at 2 GHz.
-    package init(_ configuration: RunConfiguration, shape: ExampleShape?, width: Int, mostExamples: Int) {
+    package init(
+        _ configuration: RunConfiguration, shape: ExampleShape?, width: Int, mostExamples: Int,
+        hasNumericConditions: Bool = false
+    ) {
+        areRows = shape == nil
+        ensembleCalls =
+            hasNumericConditions
+            ? configuration.teacherSampler.networkCalls + configuration.distil.studentSigmas.count : 0
         let grid = shape.flatMap { GridLayout($0) }
         let pixels = grid?.sizes.count == 2 ? grid?.pictureSides.reduce(1, *) ?? 0 : 0
         evidenceSeconds = 2e-5 + 4e-7 * Double(width) + 1e-6 * Double(pixels)
@@ -35,9 +44,21 @@ package struct VerdictCost: Sendable, Equatable {
         (self.mostExamples, fewCalls) = (mostExamples, configuration.fewStepSamplers.map { $0[0].networkCalls })
     }
 
-    /// The teacher's calls for the comparison of fewer steps, if each generator draws `images` examples.
+    /// How many of `count` examples get ensembles for a ``ConditionalTest``. That makes two samples for each row, and one for each
+    /// larger example.
+    static func ensembleCount(of count: Int, areRows: Bool) -> Int {
+        let wanted = min(2000, (areRows ? 2 : 1) * count / ConditionalTest.memberCount)
+        return wanted < TwoSampleTest.fewestExamples ? 0 : wanted
+    }
+
+    private func ensembleCount(images: Int) -> Int {
+        ensembleCalls > 0 ? Self.ensembleCount(of: min(images, mostExamples), areRows: areRows) : 0
+    }
+
+    /// The calls for the comparison of fewer steps and for the ensembles, if each generator draws `images` examples.
     package func furtherCalls(images: Int) -> Int {
         RunVerdicts.comparedCount(of: min(images, mostExamples)) * fewCalls.reduce(0, +)
+            + ensembleCount(images: images) * ConditionalTest.memberCount * fewCalls.reduce(ensembleCalls, +)
     }
 
     /// How many samples of `width` numbers are compared with training examples, to find copies.
@@ -57,8 +78,11 @@ package struct VerdictCost: Sendable, Equatable {
         let count = min(images, mostExamples)
         let compared = RunVerdicts.comparedCount(of: count)
         let pairs = max(count, (5 * count / 2 + (fewCalls.count + 2) * compared) / ranks)
-        return Double(3 * count + fewCalls.count * compared) * evidenceSeconds / Double(ranks) + Double(pairs)
-            * testSeconds
+        let ensembles = Double((2 + fewCalls.count) * ensembleCount(images: images))
+        let ensembleSeconds = 2e-4 + Double(ConditionalTest.memberCount) * (1e-5 + 1e-7 * Double(drawnWidth))
+        return (Double(3 * count + fewCalls.count * compared) * evidenceSeconds + ensembles * ensembleSeconds)
+            / Double(ranks)
+            + Double(pairs) * testSeconds
     }
 }
 

@@ -2,6 +2,7 @@ package import DMDConfiguration
 package import DMDCoordination
 import DMDDatasets
 package import DMDDiffusion
+import DMDEvaluation
 package import DMDTensors
 
 /// Distils the teacher into the student with DMD2. Every step updates the critic and its head, and some also the
@@ -39,7 +40,8 @@ package final class DistillationStage: TrainingStage {
     /// Theirs are the networks after the critic.
     private let withStatistics: [any LossWithStatistics]
     private var shares: GradientShares
-    private var leastDistance: Double?, bestUpdates: Double?
+    /// Of the students so far. `bestExcess` is by what share the kept one is worse than the best, given the conditions.
+    private var leastDistance: Double?, bestUpdates: Double?, bestExcess: Double?
     private let evaluated: ExportedValues
 
     private struct Microbatch {
@@ -138,12 +140,23 @@ package final class DistillationStage: TrainingStage {
     /// The moving average of the student's weights.
     var average: OwnedValues { networks[Self.student].optimizer.average ?? networks[Self.student].optimizer.master }
 
-    /// Keeps the average as the best student, unless its distance from the data exceeds the least so far by half, and by what
-    /// chance explains. Returns the updates of the student that is kept.
-    func offerStudent(distance: Double, standardError: Double) -> Int {
-        if distance <= 1.5 * max(0, leastDistance ?? .infinity) + 3 * standardError {
-            networks[Self.student].best?.copy(from: average)
-            (leastDistance, bestUpdates) = (min(distance, leastDistance ?? distance), Double(studentUpdates))
+    /// The student that is kept. At first it is the start.
+    var best: OwnedValues? { networks[Self.student].best }
+
+    /// Keeps the average as the best student, unless it is worse than one before by more than chance explains: by half in its distance
+    /// from the data, or in a `duel` with the kept one. Returns the updates of the student that is kept.
+    func offerStudent(distance: Double, standardError: Double, duel: ConditionalDuel? = nil)
+        -> Int
+    {
+        // Small losses must not add up.
+        let summed = duel.map {
+            ConditionalDuel(excess: $0.excess + (bestExcess ?? 0), standardError: $0.standardError)
+        }
+        if distance <= 1.5 * max(0, leastDistance ?? .infinity) + 3 * standardError, summed?.challengerIsWorse != true {
+            best?.copy(from: average)
+            (leastDistance, bestUpdates, bestExcess) = (
+                min(distance, leastDistance ?? distance), Double(studentUpdates), summed.map { max(0, $0.excess) }
+            )
         }
         return Int(bestUpdates ?? 0)
     }
@@ -156,7 +169,7 @@ package final class DistillationStage: TrainingStage {
         let weights =
             switch evaluated {
             case .average: student.average
-            case .best: networks[Self.student].best
+            case .best: best
             case .raw: student.master
             case .furtherAverage(let decay): student.furtherAverages.first { $0.decay == decay }?.values
             }
@@ -259,7 +272,9 @@ package final class DistillationStage: TrainingStage {
     package var state: [String: Double] {
         get {
             var state = Dictionary(uniqueKeysWithValues: shares.norms.map { ($0.normName, $1) })
-            (state["best.distance"], state["best.updates"]) = (leastDistance, bestUpdates)
+            (state["best.distance"], state["best.updates"], state["best.excess"]) = (
+                leastDistance, bestUpdates, bestExcess
+            )
             return further.reduce(state) {
                 $0.merging($1.loss.state) { _, _ in preconditionFailure("two states have one name") }
             }
@@ -267,7 +282,9 @@ package final class DistillationStage: TrainingStage {
         set {
             for loss in shares.losses { shares.norms[loss] = newValue[loss.normName] }
             for (_, loss) in further { loss.state = newValue }
-            (leastDistance, bestUpdates) = (newValue["best.distance"], newValue["best.updates"])
+            (leastDistance, bestUpdates, bestExcess) = (
+                newValue["best.distance"], newValue["best.updates"], newValue["best.excess"]
+            )
         }
     }
 

@@ -135,7 +135,7 @@ package final class Worker {
                     InLoopMeasurement(of: distillation, measures: $0, examples: data, ranks: sharedWork)
                 })
             if configuration.distil.keepsBest, let observables = distillation.observables {
-                watch.best = try BestStudent(of: distillation, observables, learnt: data, ranks: sharedWork)
+                watch.best = try BestStudent(of: distillation, observables, learnt: data, kind, ranks: sharedWork)
             }
             return watch
         }
@@ -290,10 +290,10 @@ package final class Worker {
                 report(.training, metrics, images: stage.batch)
                 try saver.notice()
                 let ends = window.finishesStage && step == window.endStep
-                if let (distance, notice) = try watch.best?.compare(
+                if let (metrics, notice) = try watch.best?.compare(
                     steps, isLast: ends, report: { report(.evaluating) })
                 {
-                    report(.training, [(BestStudent.metric, distance)])
+                    report(.training, metrics)
                     if let notice { try lead?.notice(notice, isRoutine: true) }
                 }
                 if window.checkpointAfter.contains(step) && !ends {
