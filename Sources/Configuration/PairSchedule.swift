@@ -19,15 +19,21 @@ package struct PairSchedule: Sendable, Equatable {
 }
 
 extension RunConfiguration {
-    private static let mostBatchesInTurn = 32
+    private static let usualBatchesInTurn = 32
 
-    package var imitationSchedule: PairSchedule { .init(batchesInTurn: Self.mostBatchesInTurn, reuse: imitate.reuse) }
+    /// The more often a pair is used, the more of them take turns, or the student would learn them by heart. But a short imitation
+    /// would not use them all.
+    package var imitationSchedule: PairSchedule {
+        let factor = min(4, imitate.reuse / 4, imitate.steps / imitate.reuse / Self.usualBatchesInTurn)
+        return PairSchedule(batchesInTurn: Self.usualBatchesInTurn * max(1, factor), reuse: imitate.reuse)
+    }
 
     /// It spreads about `distil.pairs` over the student's updates. Nil without the regression loss.
     package var regressionSchedule: PairSchedule? {
         guard distil.regressionWeight > 0 else { return nil }
         let batches = (distil.pairs - 1) / distil.batch + 1
         return PairSchedule(
-            batchesInTurn: min(batches, Self.mostBatchesInTurn), reuse: max(0, distil.studentUpdates - 1) / batches + 1)
+            batchesInTurn: min(batches, Self.usualBatchesInTurn), reuse: max(0, distil.studentUpdates - 1) / batches + 1
+        )
     }
 }

@@ -343,7 +343,8 @@ extension RunConfiguration: ConfigurationFile {
             "number of training steps that use each of the teacher's samples"),
         ConfigurationKey(
             "imitate.distance", \.imitate.distance, .any,
-            "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours"
+            "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours; "
+                + "relative = the logarithm of each row's error"
         ),
         ConfigurationKey(
             "imitate.clipsSamples", \.imitate.clipsSamples, .any,

@@ -148,7 +148,7 @@ package struct ImitationConfiguration: Sendable, Equatable {
     /// The updates that each pair serves.
     package var reuse = 4
 
-    package enum Distance: String, Sendable, CaseIterable { case squares, detail }
+    package enum Distance: String, Sendable, CaseIterable { case squares, detail, relative }
 
     package var distance = Distance.squares
 

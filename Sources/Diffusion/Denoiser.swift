@@ -1,4 +1,5 @@
 package import DMDFiles
+import DMDKernels
 package import DMDTensors
 
 /// A backbone with its ``Preconditioning``: it returns the clean image of x0 + sigma eps.
@@ -167,4 +168,15 @@ package struct Denoiser: Sendable {
 /// x + sigma noise, one sigma per image.
 package func noised(_ x: Variable, sigma: [Float], noise: Tensor) -> Variable {
     blend(x, sigma.map { _ in 1 }, Variable(noise), sigma)
+}
+
+extension Denoiser {
+    /// The floating-point operations of one call for one example.
+    package var operationsPerCall: Double {
+        DryRun.calls {
+            _ = self(
+                Variable(Tensor(uninitialized: shape(1))), sigma: [1], condition: backbone.exampleCondition(count: 1),
+                .frozen(NetworkWeights(layout)))
+        }.reduce(0) { $0 + $1.key.operations * Double($1.value) }
+    }
 }

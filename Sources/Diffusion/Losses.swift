@@ -181,6 +181,20 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradien
         ).value)
 }
 
+/// A distance for rows, in which an error counts by its ratio to the row's error so far. So a narrow posterior is learnt as well as a wide
+/// one, and a student that cannot jump between two modes chooses one, where squares would draw it to the middle.
+///
+/// Formula, for the error e of a row, with c² a tenth of the median |e|²: the gradient is that of the mean of c ln(c² + |e|²) / 2
+/// (Cauchy's loss), for a fixed c. The value is the mean |e|, which can be compared between steps.
+package func relativeDistance(_ images: Tensor, _ targets: Tensor) -> LossGradient {
+    let errors = add(Variable(images), scale(Variable(targets), by: -1))
+    let (squares, count) = (squaredNorms(errors.value).map { Float($0) }, images.shape[0])
+    let floor = max(1e-12, squares.sorted()[count / 2] / 10)
+    return LossGradient(
+        loss: squares.reduce(0) { $0 + $1.squareRoot() } / Float(count),
+        gradient: scale(errors, bySample: squares.map { floor.squareRoot() / (floor + $0) / Float(count) }).value)
+}
+
 /// A distance in which fine structure counts beside rare, large errors. Squares see only those, unless the data are whitened.
 ///
 /// Formula, for the error e and its differences Δe between neighbours along each of the A `axes`, with ρ(u) = √(u² + c²) - c

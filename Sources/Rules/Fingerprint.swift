@@ -27,6 +27,8 @@ package struct Fingerprint: Sendable, Encodable {
     /// The least and the greatest value, if many examples reach them.
     package var bounds: [Double]?
     package var guess: Guess?
+    /// Only a given teacher can measure them.
+    package var widths: Widths?
     /// The strongest waves of the examples. They are only looked for if the student can start from them.
     package var waves: [Wave] = []
     /// The root mean square of waves, laid out as `network.spectrum`. It is only measured if the network can have one.

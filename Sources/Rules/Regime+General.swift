@@ -86,8 +86,13 @@ extension Choices {
     private var highestStart: Double { min(draft.network.prediction.magnifiesErrors ? 5 : 80, knownSigmas.upperBound) }
     private var knownSigmas: ClosedRange<Double> { draft.network.noiseSchedule.range }
 
-    package var lowestSigma: Double { Self.lowestDeviations * deviation }
-    fileprivate var highestSigma: Double {
+    var narrowWidth: Double { min(deviation, fingerprint.widths?.narrow ?? deviation) }
+
+    /// A teacher's sampler would waste steps below the levels that it knows.
+    package var lowestSigma: Double {
+        max(Self.lowestDeviations * narrowWidth, min(knownSigmas.lowerBound, Self.lowestDeviations * deviation))
+    }
+    var highestSigma: Double {
         max(Self.highestPatterns * min(strongestPattern, highestStart), Self.highestDeviations * deviation)
     }
     var hidingSigma: Double { min(Self.hidingPatterns * max(strongestPattern, deviation), highestStart) }

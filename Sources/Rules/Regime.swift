@@ -56,6 +56,7 @@ extension Regime {
     package init(of kind: any DataKind) {
         let run = kind.configuration
         let usual: Self = run.distil.readsResNet ? .features : .general
-        self = run.network.isForeign ? .foreignTeacher : (kind as? any KindWithRules)?.regime ?? usual
+        let foreign: Self = run.hasCheapTeacherOfRows ? .foreignTeacherOfRows : .foreignTeacher
+        self = run.network.isForeign ? foreign : (kind as? any KindWithRules)?.regime ?? usual
     }
 }

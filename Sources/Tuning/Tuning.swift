@@ -115,6 +115,11 @@ package struct Tuning {
         var found = Fingerprint(
             of: sample.examples, run.kind, weightCount: weightCount, findsShades: !givenKeys.contains("network.shades"))
         found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
+        if run.hasCheapTeacherOfRows {
+            let (rows, condition) = try examples.examples((0..<examples.count).spread(atMost: 512)).batch
+            found.widths = try Widths(
+                of: rows, condition, deviation: found.spectrum.deviation, by: ThreadedTeacher(run).teacher())
+        }
         fingerprint = found
         Choices(for: draft, found, run.kind).apply(to: &draft)
         if !run.network.baseline.channels.isEmpty, let rest = found.guess?.rest {
@@ -276,7 +281,8 @@ package struct Tuning {
         var opened = run
         if !run.teacher.isONNX { try opened.readNamedFiles(continuesRun: false) }
         let seconds = try ThreadedTeacher(opened).secondsPerCall(batch: run.distil.batch / run.distil.microbatches)
-        let cost = givenKeys.contains("distil.studentUpdates") ? nil : TeacherCost(secondsPerCall: seconds)
+        let needsUpdates = !givenKeys.contains("distil.studentUpdates") && !run.hasCheapTeacherOfRows
+        let cost = needsUpdates ? TeacherCost(secondsPerCall: seconds) : nil
         if let cost {
             draft.set("smaller, so that the student of a costly teacher gets enough updates") { [budget] in
                 $0.distil.batch = cost.batch(of: $0, seconds: budget.seconds)

@@ -134,6 +134,19 @@ private final class ScriptedBackbone: ClosedForm {
         #expect(sample.elements == Self.clean.map { Float(teacher.output(5) < 0 ? -$0 : $0) })
     }
 
+    @Test(
+        "The relative distance pulls at a row by its direction over its error, whatever the scale of all",
+        arguments: [Float(1), 0.01])
+    func relative(scale: Float) {
+        let errors: [Float] = [3, 4, 0, 10, 100, 0].map { scale * $0 }
+        let result = relativeDistance(Tensor(errors, Shape(3, 2)), Tensor(repeating: 0, Shape(3, 2)))
+        // c² is 10.
+        let ratios: [Float] = [3 / 35, 4 / 35, 0, 10 / 110, 100 / 10010, 0]
+        let expected = ratios.map { $0 * Float(10).squareRoot() / 3 }
+        #expect(zip(result.gradient.elements, expected).allSatisfy { abs($0 - $1) < 1e-6 })
+        #expect(abs(result.loss / scale - 115 / 3) < 1e-3)
+    }
+
     @Test("The detail distance compares neighbours within an example, and has the gradient of finite differences")
     func detail() {
         func distance(_ x: [Float]) -> LossGradient {

@@ -46,6 +46,35 @@ struct ChoiceTests {
         return try RunConfiguration.parse(yaml: tuning.yaml, fileName: "chosen")
     }
 
+    @Test("A small teacher of rows is mostly imitated and then distilled slowly, unless the user wants no imitation")
+    func teacherOfRows() throws {
+        let path = files.folder + "/rows.npz"
+        try DurableFolder.create(files.folder)
+        try writeArrays(
+            to: path,
+            [
+                (
+                    "x", [40, 7],
+                    {
+                        RandomStream(seed: 1, purpose: .checkNoise).normal(
+                            Shape($0.count, 7), step: 0, firstSample: $0.lowerBound
+                        ).elements
+                    }
+                ),
+                ("kind", [40], { $0.map { Float($0 % 2) } }),
+                ("known", [40, 3], { $0.flatMap { [Float($0) / 40, 0, 1] } }),
+            ])
+        let keys = [
+            "teacher.weights=\(#filePath.parentFolder)/../ONNXTests/Fixtures/onnx/tabular-mlp/model.onnx",
+            "data.conditions=[kind, known]", "network.prediction=epsilon", "teacher.sampler=multistep",
+        ]
+        let (usual, without) = try (chosen(for: path, minutes: 30, keys), chosen(for: path, keys + ["imitate.steps=0"]))
+        #expect(usual.network.directStudent && usual.imitate.distance == .relative)
+        // Ten updates take a second.
+        #expect(usual.distil.studentUpdates < 2000 && usual.distil.studentLearningRate <= 1e-4)
+        #expect(!without.network.directStudent && without.distil.studentLearningRate == 4e-4)
+    }
+
     @Test(
         "A type of network that the user has set gets sizes of its own",
         arguments: [

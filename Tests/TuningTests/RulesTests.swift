@@ -5,6 +5,7 @@ import DMDJobs
 import DMDModels
 import DMDRules
 import DMDRuns
+import DMDTensors
 import DMDTraining
 import Foundation
 import Testing
@@ -59,6 +60,36 @@ struct RulesTests {
         let choices = Choices(for: run, fingerprint(), calls: sigmas.count)
         let lowest = NoiseSchedule.karras.sigma(choices[\.distil.minIndex])
         #expect(choices[\.distil.studentSigmas] == sigmas && (classes > 10 ? abs(lowest - 0.35) < 0.01 : lowest < 0.1))
+    }
+
+    /// The best denoiser of independent normal numbers.
+    private struct NormalTeacher: ClosedForm {
+        let deviations: [Float]
+
+        func output(_ x: Tensor, noiseLevels: [Float]) -> Tensor {
+            let denoised = x.elements.enumerated().map { place, value in
+                let (width, sigma) = (deviations[place % deviations.count], noiseLevels[place / deviations.count])
+                return value * width * width / (width * width + sigma * sigma)
+            }
+            return Tensor(denoised, x.shape)
+        }
+    }
+
+    // Of two far deviations, the narrow one leaves 3/4 of the noise at its own level, and the wide one 1/10 at twice its own.
+    @Test(
+        "A teacher's errors tell the narrow and the wide deviation",
+        arguments: [([0.3, 0.3], 0.3, 0.3), ([0.02, 0.02], 0.02, 0.02), ([0.01, 1], 0.0173, 0.667)]
+            as [([Float], Double, Double)])
+    func widths(deviations: [Float], narrow: Double, wide: Double) throws {
+        let denoiser = Denoiser(
+            NormalTeacher(deviations: deviations), Preconditioning(prediction: .denoiser, sigmaData: 1),
+            imageShape: (1, 1, 2))
+        let unit = RandomStream(seed: 2, purpose: .checkNoise).normal(denoiser.shape(2000), step: 0, firstSample: 0)
+        let examples = Tensor(unit.elements.enumerated().map { deviations[$0 % 2] * $1 }, unit.shape)
+        let teacher = FrozenTeacher(denoiser: denoiser, weights: NetworkWeights(denoiser.layout))
+        let found = try #require(
+            Widths(of: examples, Condition(labels: Array(repeating: 0, count: 2000)), deviation: 1, by: teacher))
+        #expect((0.85...1.35).contains(found.narrow / narrow) && (0.85...1.35).contains(found.wide / wide), "\(found)")
     }
 
     @Test("A student of several calls is not direct, and has half the rate", arguments: [(1, 4e-4), (2, 2e-4)])

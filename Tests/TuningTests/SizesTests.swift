@@ -86,7 +86,7 @@ struct SizesTests {
         func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { own.makeBackbone(configuration) }
     }
 
-    @Test("A foreign teacher that is as cheap as a network for rows has their batch")
+    @Test("A cheap foreign teacher has a large batch, so that its optimiser takes less time than its gradient")
     func batchOfCheapTeacher() {
         let batches = [[24], [1, 32, 32]].map { sizes in
             var run = RunConfiguration(name: "")
@@ -95,7 +95,7 @@ struct SizesTests {
             Sizes.setBatches(&run, ExampleShape(arraySizes: [2, 12]), Self.tenMinutes)
             return run.distil.batch
         }
-        #expect(batches == [512, 32])
+        #expect(batches == [2048, 32])
     }
 
     @Test("Rows are whitened fully, and maps the less the emptier they are")

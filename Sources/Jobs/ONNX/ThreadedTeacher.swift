@@ -5,7 +5,7 @@ import DMDKernels
 import DMDModels
 import DMDRuns
 package import DMDTensors
-import DMDTraining
+package import DMDTraining
 
 /// A given teacher before its run: it draws in this process, with a thread for each rank that this machine would have.
 package struct ThreadedTeacher: Sendable {
@@ -17,7 +17,7 @@ package struct ThreadedTeacher: Sendable {
         ThreadPool.configure(threadCount: run.launch.threadsPerRank)
     }
 
-    private func teacher() throws -> FrozenTeacher {
+    package func teacher() throws -> FrozenTeacher {
         let denoiser = Denoiser(run.network)
         return FrozenTeacher(denoiser: denoiser, weights: try StoredTeacher(run, denoiser: denoiser).weights)
     }
@@ -51,16 +51,5 @@ package struct ThreadedTeacher: Sendable {
             }
         }
         return Tensor(parts.flatMap(\.self), Denoiser(run.network).shape(range.count))
-    }
-}
-
-extension Denoiser {
-    /// The floating-point operations of one call for one example.
-    package var operationsPerCall: Double {
-        DryRun.calls {
-            _ = self(
-                Variable(Tensor(uninitialized: shape(1))), sigma: [1], condition: backbone.exampleCondition(count: 1),
-                .frozen(NetworkWeights(layout)))
-        }.reduce(0) { $0 + $1.key.operations * Double($1.value) }
     }
 }

@@ -34,13 +34,18 @@ package final class ImitationStage: TrainingStage {
         let network = configuration.network
         // Numbers that a transform puts before the array lie on no grid.
         let axes = network.exampleShape.count == denoiser.shape(1).count ? network.exampleShape.gridAxes : []
+        let distance: SampleDistance =
+            switch settings.distance {
+            case .squares: meanSquaredDistance
+            case .relative: relativeDistance
+            case .detail: detailDistance(axes: axes, deviation: Float(network.drawnDeviation))
+            }
         pairs = TeacherPairs(
             teacher: FrozenTeacher(distil, denoiser: denoiser, trained: trained),
             sampler: configuration.imitationSampler,
             data: data, noise: RandomStream(seed: seed, purpose: .imitationNoise),
             schedule: configuration.imitationSchedule,
-            distance: settings.distance == .squares
-                ? meanSquaredDistance : detailDistance(axes: axes, deviation: Float(network.drawnDeviation)),
+            distance: distance,
             settings: distil, clipsSamples: settings.clipsSamples)
         var optimizer = AdamWConfiguration()
         (optimizer.matrices, optimizer.beta2) = (distil.optimizer, 0.99)
