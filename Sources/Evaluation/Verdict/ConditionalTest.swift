@@ -149,7 +149,7 @@ extension ReportContents.Curve {
         let unevenness = student.rankShares.map { $0.reduce(0) { $0 + $1 * $1 } }
         return names.indices.sorted { unevenness[$0] > unevenness[$1] }.prefix(6).sorted().map { place in
             let shares = [
-                ("right", right), ("teacher", teacher?.rankShares[place] ?? []), ("student", student.rankShares[place]),
+                ("teacher", teacher?.rankShares[place] ?? []), ("student", student.rankShares[place]), ("right", right),
             ]
             return Self(
                 title: "\(names[place]): share of the real values", subject: .calibration,
