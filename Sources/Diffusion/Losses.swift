@@ -181,7 +181,7 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradien
         ).value)
 }
 
-/// A distance for rows, in which an error counts by its ratio to the row's error so far. So a narrow posterior is learnt as well as a wide
+/// A distance for rows, in which halving a small error gains as much as halving a large one. So a narrow posterior is learnt as well as a wide
 /// one, and a student that cannot jump between two modes chooses one, where squares would draw it to the middle.
 ///
 /// Formula, for the error e of a row, with c² a tenth of the median |e|²: the gradient is that of the mean of c ln(c² + |e|²) / 2

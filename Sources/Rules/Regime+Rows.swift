@@ -33,7 +33,6 @@ extension Regime {
         $0.ownWorkload = Workload(callOperations: 6e5, batch: 2048, leastMicrobatch: 32)
         $0.imitationShare = { _ in 0.9 }
     }
-
 }
 
 extension Choices {

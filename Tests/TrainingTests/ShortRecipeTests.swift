@@ -91,12 +91,15 @@ struct ShortRecipeTests {
         #expect(rare > 0.02 && common > 0.65 && rare + common > 0.7, "\(rare), \(common)")
     }
 
-    @Test("A later student replaces the kept one, unless it is clearly further from the data than the nearest so far")
-    func best() throws {
+    private static func stageThatKeepsBest() throws -> DistillationStage {
         let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.student) = (true, .best) }.configuration
         let factory = StageFactory(configuration)
-        let stage = try factory.distillation(
-            of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
+        return try factory.distillation(of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
+    }
+
+    @Test("A later student replaces the kept one, unless it is clearly further from the data than the nearest so far")
+    func best() throws {
+        let stage = try Self.stageThatKeepsBest()
         let kept = [1.0, 1.7, 1.9, 0.5, 1.1].enumerated().map { update, distance in
             stage.networks[0].optimizer.updateCount = update
             stage.average.onHost.pointer[0] = Float(update)
@@ -111,10 +114,7 @@ struct ShortRecipeTests {
 
     @Test("Small losses in duels do not add up, and a lost duel is forgotten")
     func duels() throws {
-        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.student) = (true, .best) }.configuration
-        let factory = StageFactory(configuration)
-        let stage = try factory.distillation(
-            of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
+        let stage = try Self.stageThatKeepsBest()
         let kept = [0.1, 0.008, 0.008, -0.05, 0.008].enumerated().map { number, excess in
             stage.networks[0].optimizer.updateCount = number + 1
             return stage.offerStudent(
