@@ -39,8 +39,8 @@ package struct FormatVersion: Equatable, Sendable, LosslessStringConvertible {
 
     private var steps: [Migration] { Migration.all.filter { $0.version >= number } }
 
-    /// Today's name of a key.
-    package func name(ofKey key: String) -> String { steps.reduce(key) { $1.renamedKeys[$0] ?? $0 } }
+    /// Today's name of a key of any release, since a person's file does not say for which it was written.
+    package static func name(ofKey key: String) -> String { Migration.all.reduce(key) { $1.renamedKeys[$0] ?? $0 } }
 
     /// The values in YAML that the keys have which are not `given`, where they differ from today's defaults.
     package func defaults(beside given: [String: String]) -> [String: String] {

@@ -77,14 +77,13 @@ struct MigrationTests {
         #expect(try differences(FormatVersion.current).isEmpty)
     }
 
-    @Test("Only the runs of the first release have its names of keys")
+    @Test("A file that was written for the first release begins a run, with today's defaults")
     func renamedKey() throws {
-        func parsed(_ version: FormatVersion?) throws -> RunConfiguration {
-            try .parse(
-                yaml: "run: {name: test, defaults: \(#require(version))}\nteacher: {shards: 2}", fileName: "a.yaml")
+        func parsed(_ key: String) throws -> RunConfiguration {
+            try .parse(yaml: "run: {name: test}\nteacher: {\(key): 2}", fileName: "a.yaml")
         }
-        #expect(try parsed(FormatVersion("1")).teacher.microbatches == 2)
-        #expect(throws: ConfigurationError.self) { try parsed(.current) }
+        #expect(try parsed("shards").teacher.microbatches == 2)
+        #expect(try parsed("shards").differences(from: parsed("microbatches")).isEmpty)
     }
 
     @Test("The description of a network is read with its former names, and written with today's")

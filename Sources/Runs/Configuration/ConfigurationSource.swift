@@ -95,7 +95,7 @@ struct ConfigurationSource {
                 path: self.version == nil ? RunFolderLayout(folder).configuration : fileName,
                 reason: "\(FormatVersion.key) is \(version), this one knows \(FormatVersion.current)")
         }
-        entries = entries.map { (version.name(ofKey: $0.key), $0.entry) }
+        entries = entries.map { (FormatVersion.name(ofKey: $0.key), $0.entry) }
         for (key, yaml) in version.defaults(beside: settings).sorted(by: <) {
             entries.append((key, Entry(node: Node(yaml, .implicit, .plain), location: fileName)))
         }
