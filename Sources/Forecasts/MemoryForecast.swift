@@ -99,7 +99,8 @@ package struct MemoryForecast: Sendable {
             device.isOwnKernels
             ? 0 : Self.xlaBytes(weightTensors: denoiser.layout.entries.count, isOnHost: device.isOnHost)
         // A rank holds the noise and the samples of its own microbatches, in float32.
-        let pairs = 2 * (configuration.regressionSchedule?.batchesInTurn ?? 0) * settings.batch / ranks
+        let imitated = min(configuration.imitate.steps, configuration.imitationSchedule.batchesInTurn)
+        let pairs = 2 * max(imitated, configuration.regressionSchedule?.batchesInTurn ?? 0) * settings.batch / ranks
         preparingBytes = dataBytes.preparing
         verdictBytes = dataBytes.verdictCost?.bytes(images: configuration.evaluate.images, ranks: ranks) ?? 0
         self.dataBytes = dataBytes.kept + 4 * pairs * denoiser.shape(1).count

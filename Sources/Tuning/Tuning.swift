@@ -211,7 +211,11 @@ package struct Tuning {
     {
         guard let limit = run.launch.memoryBytes else { return .max }
         let hasHosts = run.launch.findsHosts()
-        func spareBytes(_ run: RunConfiguration) -> Int {
+        let mayImitateLong = !givenKeys.contains("imitate.steps") && Regime(of: run.kind).imitationShare(run) > 0
+        func spareBytes(_ draft: RunConfiguration) -> Int {
+            var run = draft
+            // The lengths are yet to be chosen, and a long imitation keeps the most pairs.
+            if mayImitateLong { run.imitate.steps = 1_000_000 }
             let together = min(run.launch.ranks, hasHosts ? max(1, cores / run.launch.threadsPerRank) : .max)
             return limit / 10 * 9 / together - run.rankBytes(ranksPerNode: together, dataBytes: dataBytes)
         }

@@ -236,15 +236,15 @@ struct ChoiceTests {
 
     @Test("Where memory is short, the verdict gets fewer examples before the run gets fewer ranks")
     func memoryOfVerdict() throws {
-        let runs = try [1000, 0.27].map { try chosen([60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2") }
+        let runs = try [1000, 0.31].map { try chosen([60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2") }
         #expect(runs[1].launch.ranks == 2 && (300..<runs[0].evaluate.images).contains(runs[1].evaluate.images))
         let bytes = try runs.map { $0.rankBytes(dataBytes: $0.kind.dataBytes(of: try $0.kind.open())) }
-        #expect(bytes.map { 2 * Double($0) <= 0.9 * 0.27 * 0x1p30 } == [false, true], "\(bytes)")
+        #expect(bytes.map { 2 * Double($0) <= 0.9 * 0.31 * 0x1p30 } == [false, true], "\(bytes)")
     }
 
     @Test("On several hosts, the memory of a single one limits the verdict")
     func memoryOfHosts() throws {
-        let runs = try [1000, 0.27].map {
+        let runs = try [1000, 0.29].map {
             try chosen(
                 [60], count: 5000, memoryGiB: $0, "evaluate.teacherHeunSteps=2", "launch.ranks=8",
                 "launch.hostFile=hosts")

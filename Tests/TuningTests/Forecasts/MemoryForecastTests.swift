@@ -70,6 +70,16 @@ struct MemoryForecastTests {
         #expect(StepWork(other).otherStageBytes > 64 * 4 * 2 * 2 * 1024)
     }
 
+    @Test("The pairs that take turns in the imitation count", arguments: [(10, 4, 10), (1000, 4, 32), (9000, 16, 128)])
+    func pairs(steps: Int, reuse: Int, batches: Int) {
+        var configuration = Self.configuration
+        (configuration.imitate.steps, configuration.imitate.reuse) = (steps, reuse)
+        configuration.distil.regressionWeight = 0
+        let counted = MemoryForecast(configuration, StepWork(configuration), ranks: 2, dataBytes: DataBytes())
+        // A rank has four examples of each batch, as noise and as sample.
+        #expect(counted.dataBytes == batches * 4 * 2 * 4 * Denoiser(configuration.network).shape(1).count)
+    }
+
     @Test("With a GPU, the host needs memory for the plugin and its compiler, and none for activations")
     func device() {
         var configuration = Self.configuration
