@@ -3,6 +3,7 @@ import DMDDiffusion
 import DMDModels
 package import DMDRules
 import DMDTraining
+import Foundation
 
 extension Regime {
     /// A student of rows comes near its teacher, so a better teacher pays. Most of the way there is made by imitation.
@@ -12,8 +13,8 @@ extension Regime {
         },
         // With less noise the classes of a row are certain. Matching then moves only its numbers, to make up for wrong classes.
         Rule(\.distil.minIndex, "if a row is mostly classes, enough noise to put them in doubt") {
-            let areMostlyClasses =
-                2 * ($0.draft.network.classShares ?? []).joined().count > $0.draft.network.imageChannels
+            let network = $0.draft.network
+            let areMostlyClasses = network.classBits > Double(network.drawnNumberCount)
             return $0.index(of: areMostlyClasses ? 0.7 * $0[\.network.sigmaData] : $0.lowestSigma)
         },
         Rule(\.imitate.teacherSteps, 12, "the student needs accurate samples to imitate"),
@@ -24,8 +25,30 @@ extension Regime {
         $0.teacherShare = 0.3
         $0.imitationShare = { _ in 0.25 }
     }
+
+    /// With few classes an imitation comes so near its teacher that steps of the usual length would shake the student's numbers.
+    static let tablesOfFewClasses = tables.imitatingRows(share: 0.45).with([
+        Rule(\.distil.studentLearningRate, "short steps after a long imitation") {
+            ($0.usualStudentRate / ($0.imitates ? 10 : 1)).readable()
+        }
+    ])
+}
+
+extension NetworkConfiguration {
+    /// A student must cut its noise into a cell for each combination of classes. An imitation learns that up to so many bits.
+    fileprivate static let mostImitatedBits = 15.0
+
+    /// The entropy of a row's classes and frequent values, as if its columns were independent.
+    fileprivate var classBits: Double {
+        (classShares ?? []).joined().reduce(0) { $1 > 0 ? $0 - Double($1 * log2($1)) : $0 }
+    }
+    fileprivate var drawnNumberCount: Int { imageChannels - (classShares ?? []).joined().count }
 }
 
 extension PlainArrayKind {
-    package var regime: Regime? { configuration.network.classShares == nil ? nil : .tables }
+    package var regime: Regime? {
+        let network = configuration.network
+        guard network.classShares != nil else { return nil }
+        return network.classBits > NetworkConfiguration.mostImitatedBits ? .tables : .tablesOfFewClasses
+    }
 }

@@ -123,7 +123,7 @@ extension Choices {
     private static let usualWeightCount = 2.5e5
 
     /// Each of several calls learns from a part of the batch, and their errors add up.
-    var usualStudentRate: Double { rate(\.distil.studentLearningRate) / (hasOneCall ? 1 : 2) }
+    package var usualStudentRate: Double { rate(\.distil.studentLearningRate) / (hasOneCall ? 1 : 2) }
 
     fileprivate func rate(_ key: KeyPath<RunConfiguration, Double>) -> Double {
         draft.withPresets[keyPath: key] * min(1, cbrt(Self.usualWeightCount / Double(fingerprint.weightCount)))

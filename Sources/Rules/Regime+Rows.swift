@@ -10,15 +10,25 @@ extension Regime {
     /// A direct student returns the network's own output, which is of about unit size.
     private static let directDeviations = 0.1...4.0
 
-    /// A cheap teacher of rows draws so many samples that an imitation reaches it. Levels and steps then follow the ``Widths``: far
-    /// above these, matching sees only the errors of teacher and critic.
-    static let foreignTeacherOfRows = foreignTeacher.with([
+    /// This regime for a cheap teacher of rows, which draws so many samples that an imitation reaches it. That gets `share` of the
+    /// training time.
+    package func imitatingRows(share: Double) -> Self {
+        with([
+            Rule(\.imitate.distance, .relative, "a narrow sample counts as much as a wide one"),
+            Rule(\.imitate.reuse, 16, "the student has few weights for so many samples"),
+        ]) {
+            // With a smaller batch, the optimiser takes longer than the gradient.
+            $0.ownWorkload = Workload(callOperations: 6e5, batch: 2048, leastMicrobatch: 32)
+            $0.imitationShare = { _ in share }
+        }
+    }
+
+    /// Levels and steps follow the ``Widths``: far above these, matching sees only the errors of teacher and critic.
+    static let foreignTeacherOfRows = foreignTeacher.imitatingRows(share: 0.9).with([
         Rule(\.network.directStudent, "a narrow sample would be a small difference of large numbers") {
             $0.imitates && $0.hasOneCall && $0.draft.network.prediction.magnifiesErrors
                 && directDeviations.contains($0.deviation)
         },
-        Rule(\.imitate.distance, .relative, "a narrow sample counts as much as a wide one"),
-        Rule(\.imitate.reuse, 16, "the student has few weights for so many samples"),
         Rule(\.distil.maxIndex, "noise a little above the widest spread given the conditions") {
             $0.index(of: $0.imitates ? $0.highestMatchedSigma : $0.highestSigma)
         },
@@ -28,15 +38,11 @@ extension Regime {
         Rule(\.distil.studentLearningRate, "steps in proportion to the narrowest spread given the conditions") {
             ($0.usualStudentRate * ($0.imitates ? rateAfterImitation * $0.narrowWidth / $0.deviation : 1)).readable()
         },
-    ]) {
-        // With a smaller batch, the optimiser takes longer than the gradient.
-        $0.ownWorkload = Workload(callOperations: 6e5, batch: 2048, leastMicrobatch: 32)
-        $0.imitationShare = { _ in 0.9 }
-    }
+    ])
 }
 
 extension Choices {
-    fileprivate var imitates: Bool { !givenKeys.contains("imitate.steps") || draft.imitate.steps > 0 }
+    package var imitates: Bool { !givenKeys.contains("imitate.steps") || draft.imitate.steps > 0 }
 
     /// Three of the widest deviations. A first call is matched from the second's level upwards.
     fileprivate var highestMatchedSigma: Double {

@@ -52,7 +52,7 @@ struct RulesTests {
 
     @Test(
         "A table's student starts near its rows' deviation, and classes are matched only where they are in doubt",
-        arguments: [4, 16], [[0.7], [0.7, 0.37], [0.7, 0.37, 0.19, 0.1]])
+        arguments: [4, 18], [[0.7], [0.7, 0.37], [0.7, 0.37, 0.19, 0.1]])
     func tables(classes: Int, sigmas: [Double]) {
         var run = draft(.mlp, .edm)
         (run.data.source, run.network.imageChannels) = (.file(path: "table.csv"), 20)
@@ -60,6 +60,17 @@ struct RulesTests {
         let choices = Choices(for: run, fingerprint(), calls: sigmas.count)
         let lowest = NoiseSchedule.karras.sigma(choices[\.distil.minIndex])
         #expect(choices[\.distil.studentSigmas] == sigmas && (classes > 10 ? abs(lowest - 0.35) < 0.01 : lowest < 0.1))
+    }
+
+    // Each column has four equally frequent classes, and so two bits.
+    @Test("A table of few classes is imitated for long, and then distilled in short steps", arguments: [7, 8])
+    func fewClasses(columns: Int) {
+        var run = draft(.mlp, .edm)
+        (run.data.source, run.network.imageChannels) = (.file(path: "table.csv"), 40)
+        run.network.classShares = Array(repeating: [0.25, 0.25, 0.25, 0.25], count: columns)
+        let (choices, areFew) = (Choices(for: run, fingerprint()), columns == 7)
+        #expect(Regime(of: run.kind).imitationShare(run) == (areFew ? 0.45 : 0.25))
+        #expect(choices[\.distil.studentLearningRate] == (choices.usualStudentRate / (areFew ? 10 : 1)).readable())
     }
 
     /// The best denoiser of independent normal numbers.
