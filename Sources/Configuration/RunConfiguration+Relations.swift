@@ -82,8 +82,13 @@ extension RunConfiguration {
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
             ConfigurationRelation("distil.criticGanWeight", ["distil.ganWeight"]) {
-                ($0.distil.usesGAN || $0.distil.observableShare > 0) && $0.distil.criticGanWeight == 0
+                ($0.distil.usesGAN || $0.distil.observableShare + $0.distil.detailShare > 0)
+                    && $0.distil.criticGanWeight == 0
                     ? "0 leaves the discriminator untrained; make it positive, or set distil.ganWeight 0 too" : nil
+            },
+            ConfigurationRelation("distil.detailShare", ["data.source", "data.transform"]) {
+                $0.distil.detailShare > 0 && ($0.network.planeSizes?.min() ?? 0) < 8
+                    ? "is for pictures and maps of at least 8 x 8; leave it out" : nil
             },
             ConfigurationRelation("distil.pairs", ["distil.regressionWeight"]) {
                 $0.distil.regressionWeight > 0 && $0.distil.pairs == 0

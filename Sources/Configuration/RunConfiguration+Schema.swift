@@ -164,6 +164,10 @@ extension RunConfiguration: ConfigurationFile {
                 + "follows for each further cosine along them. Small numbers keep grain out of the samples; empty = all 1"
         ),
         ConfigurationKey(
+            "network.finisherUnit", \.network.finisherUnit, .notNegative,
+            "for a grid network on pictures or maps: the usual size of second differences between neighbours, in the "
+                + "networks' numbers. Three last layers then correct detail of this size; 0 = no such layers"),
+        ConfigurationKey(
             "network.shades", \.network.shades, .any,
             "for a grid network on picture files: the ranges of the shades that the pictures have, from -1 (black) to 1 (white), "
                 + "such as [[-1, -1], [0.2, 1]] for bright pictures with a black mask. Samples have no others; empty = all"

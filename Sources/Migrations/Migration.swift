@@ -60,7 +60,10 @@ extension Migration {
         // f0eca60
         Migration(
             version: 6, defaults: { _ in ["data.fewestRows": "1"] },
-            lacks: { ["data.dateOrder", "data.keep", "data.fewestRows"].contains($0) }),
+            lacks: {
+                ["data.dateOrder", "data.keep", "data.fewestRows", "network.finisherUnit", "distil.detailShare"]
+                    .contains($0)
+            }),
     ]
 
     private static func batchFiles(in folder: String) -> [String] {

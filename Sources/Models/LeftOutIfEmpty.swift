@@ -4,6 +4,7 @@ package protocol HasEmptyValue: Codable, Equatable {
 }
 
 extension Int: HasEmptyValue {}
+extension Double: HasEmptyValue {}
 extension Bool: HasEmptyValue {}
 extension Array: HasEmptyValue where Element: Codable & Equatable {}
 

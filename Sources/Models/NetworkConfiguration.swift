@@ -41,6 +41,9 @@ package struct NetworkConfiguration: Sendable, Equatable, Codable {
     /// The gains of ``SpectralPreconditioning``: a row for each wave along the channels, from coarse to fine; empty: all are 1.
     @LeftOutIfEmpty package var spectrum: [[Double]] = []
 
+    /// The size of the differences between neighbours that a ``Finisher`` corrects; 0: there is none.
+    @LeftOutIfEmpty package var finisherUnit = 0.0
+
     /// The ranges `[least, most]` of the ``Shades`` that its pictures have, from -1 to 1; empty: all.
     @LeftOutIfEmpty package var shades: [[Double]] = []
 

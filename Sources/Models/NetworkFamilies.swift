@@ -120,7 +120,9 @@ extension NetworkConfiguration {
         if !isForeign, let (key, _) = ownStart.first(where: \.1) {
             return [NetworkFault("network.\(key)", "is for an ONNX file or a UNet2DModel; leave it out")]
         }
-        if let fault = spectrumFault ?? shadesFault ?? baselineFault ?? guidanceFault { return [fault] }
+        if let fault = spectrumFault ?? finisherFault ?? shadesFault ?? baselineFault ?? guidanceFault {
+            return [fault]
+        }
         if backbone != .onnx {
             let problem = "is for an ONNX file in teacher.weights"
             if !frozen.isEmpty { return [NetworkFault("network.frozen", "\(problem); leave it out")] }

@@ -33,6 +33,8 @@ package struct Fingerprint: Sendable, Encodable {
     package var waves: [Wave] = []
     /// The root mean square of waves, laid out as `network.spectrum`. It is only measured if the network can have one.
     package var waveSizes: [[Double]]?
+    /// The usual size of second differences between neighbours. It is only measured if the network gains from a finisher.
+    package var roughness: Double?
 
     /// Those of `network.shades`, if grey picture files have a mask. All else is measured in the numbers that follow from them.
     package var shades: [[Double]]?
@@ -52,6 +54,11 @@ package struct Fingerprint: Sendable, Encodable {
         (teacherIsGiven, arePixels) = (run.teacher.isGiven, kind.valuesAreBounded)
         if run.gainsFromSpectrum {
             waveSizes = Wave.spectrum(of: sample, run.network.exampleShape, bands: Self.spectrumBands)
+        }
+        if run.gainsFromFinisher {
+            let neighbourhood = Neighbourhood(run.network.exampleShape)
+            let sizes = Neighbourhood.differences.suffix(2).compactMap { neighbourhood.usualSize(of: $0, in: sample) }
+            roughness = sizes.min().map(Double.init)
         }
         // Latents do not exist before the run, and their pictures say nothing about them.
         guard run.network.isForeign, run.data.autoencoder.isEmpty else { return }

@@ -13,8 +13,15 @@ extension Regime {
     static let features = general.with(
         rulesBesideResNet + [
             Rule(\.distil.featureShare, resNetLeads) { $0.leadingFeatureShare },
-            Rule(\.distil.observableShare, "summary statistics hold their own beside the features") {
-                max($0.draft.withPresets.distil.observableShare, 0.3 * $0[\.distil.featureShare]).readable()
+            Rule(\.network.finisherUnit, "the usual size of the data's finest detail") {
+                $0.fingerprint.roughness?.readable()
+            },
+            Rule(\.distil.detailShare, "the finisher needs a judge of fine detail") {
+                $0[\.network.finisherUnit] > 0 ? $0[\.distil.featureShare] : nil
+            },
+            Rule(\.distil.observableShare, "summary statistics, unless a discriminator reads the detail itself") {
+                $0[\.distil.detailShare] > 0
+                    ? 0 : max($0.draft.withPresets.distil.observableShare, 0.3 * $0[\.distil.featureShare]).readable()
             },
             Rule(\.distil.coverageShare, "a third of the observables' strength") {
                 ($0[\.distil.observableShare] / 3).readable()
@@ -65,8 +72,13 @@ extension Regime {
 }
 
 extension RunConfiguration {
-    /// Only a teacher that is yet to be trained can be given shades, a spectrum or clusters.
+    /// Only a teacher that is yet to be trained can be given shades, a spectrum, a finisher or clusters.
     fileprivate var trainsTeacherForResNet: Bool { distil.readsResNet && !teacher.isGiven }
+
+    /// The discriminator of detail reads no conditions, and the detail of pictures says nothing about their latents.
+    var gainsFromFinisher: Bool {
+        trainsTeacherForResNet && data.autoencoder.isEmpty && network.numberCount == 0 && network.canHaveFinisher
+    }
 
     /// A whitening does the same, and the spectrum of pictures says nothing about their latents.
     var gainsFromSpectrum: Bool {

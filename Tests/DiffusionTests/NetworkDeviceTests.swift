@@ -13,7 +13,7 @@ struct NetworkDeviceTests {
 
     private static var gridWithSpectrum: NetworkConfiguration {
         var network = NetworkConfiguration(backbone: .grid, attentionResolutions: [])
-        network.spectrum = [[1, 0.3]]
+        (network.spectrum, network.finisherUnit) = ([[1, 0.3]], 0.1)
         return network
     }
 

@@ -161,7 +161,7 @@ extension ProgramTests {
                 [],
                 [
                     "network.type=grid", "network.attentionResolutions=[]", "network.patch=[2, 2]",
-                    "network.spectrum=[[1, 0.3]]",
+                    "network.spectrum=[[1, 0.3]]", "network.finisherUnit=0.05", "distil.detailShare=10",
                 ],
             ] as [[String]])
         func killedRankWithFeatures(network: [String]) async throws {

@@ -79,6 +79,7 @@ import Testing
         clustered.spectrum = [[1, 0.3], [0.5, 0.1], [0.2]]
         students.append(("clusters", student(clustered, sigmas: [2.5, 0.5], nil, deviation: 0.1), []))
         clustered.shades = [[-1, -1], [-0.2, 0.5], [1, 1]]
+        clustered.finisherUnit = 0.1
         students.append(("masks", student(clustered, sigmas: [2.5, 0.5], nil, deviation: 0.1), []))
         (network.resolution, network.classes, network.conditional, network.numberCount) = (1, 1, false, 1)
         for (name, sizes, patch) in [("series", [2, 37], [2, 4]), ("maps", [9, 13], [2, 2])] {

@@ -40,12 +40,18 @@ struct ClusterRunTests {
                 """, fileName: "kinds.yaml", overrides: overrides)
     }
 
-    @Test("The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint")
-    func equalBits() throws {
-        let hashes = try [(ranks: 1, stops: [4]), (2, [1, 4]), (4, [4])].map { ranks, stops in
+    // The penalty of the discriminator of detail falls over the stage's length, so that length must stay.
+    @Test(
+        "The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint",
+        arguments: [(0, [1, 4]), (10, [4])])
+    func equalBits(detailShare: Int, lengths: [Int]) throws {
+        let hashes = try [(ranks: 1, stops: [4]), (2, lengths), (4, [4])].map { ranks, stops in
             try withExtendedLifetime(TemporaryRun()) { run in
                 try stops.flatMap {
-                    let overrides = ["distil.studentUpdates=\($0)", "network.spectrum=[[1, 0.1]]"]
+                    let overrides = [
+                        "distil.studentUpdates=\($0)", "network.spectrum=[[1, 0.1]]", "network.finisherUnit=0.01",
+                        "distil.detailShare=\(detailShare)",
+                    ]
                     return try runAllStages(pictures(run, overrides), ranks: ranks, upTo: .distil)
                 }.last
             }

@@ -192,6 +192,11 @@ package struct DistillationConfiguration: Sendable, Equatable {
         set { self[share: FurtherLossKind.coverage.name] = newValue }
     }
 
+    package var detailShare: Double {
+        get { self[share: FurtherLossKind.detail.name] }
+        set { self[share: FurtherLossKind.detail.name] = newValue }
+    }
+
     package var featureShare: Double {
         get { self[share: FurtherLossKind.features.name] }
         set { self[share: FurtherLossKind.features.name] = newValue }

@@ -54,7 +54,7 @@ package struct SpoiltStatistics {
 /// A further loss as a configuration knows it.
 package struct FurtherLossKind: Sendable {
     /// Their gradients are added in this order.
-    package static let all: [Self] = [.observables, .coverage, .features]
+    package static let all: [Self] = [.observables, .coverage, .features, .detail]
 
     package let name: StudentLoss
     /// The key of its share in the section `distil`, and the text of that key.
@@ -71,6 +71,8 @@ package struct LossInputs {
     package var labelCount = 0, numberCount = 0
     /// The first is there if the configuration `usesObservables`, the second with a `featureShare`.
     package var observables: RealObservables?, features: (any FrozenFeatures)?
+    /// It is there with a `detailShare`.
+    package var detail: DetailView?
 
     package init(_ configuration: DistillationConfiguration, seed: UInt64) {
         (self.configuration, self.seed) = (configuration, seed)

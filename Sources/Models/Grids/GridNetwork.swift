@@ -4,7 +4,7 @@ import DMDTensors
 
 /// A lean U-Net for series, maps, pictures and volumes of any size: `network.type: grid`.
 ///
-///     patches (``PatchGrid``) → linear + positions → levels down → summary → levels up → offset + gain x
+///     patches (``PatchGrid``) → linear + positions → levels down → summary → levels up → offset + gain x → any ``Finisher``
 ///     block: h + linear(SiLU(modulated norm(linear(neighbours of h))))
 ///
 /// The summary of the coarsest level joins the embedding on the way up. So the whole example can decide what each place
@@ -34,6 +34,7 @@ struct GridNetwork: Backbone {
     private let encoder: [[Block]], decoder: [[Block]]
     private let summary: Summary
     private let offset: LinearLayer, gain: LinearLayer
+    private let finisher: Finisher?
 
     private struct Level {
         let lattice: Lattice
@@ -153,6 +154,7 @@ struct GridNetwork: Backbone {
         let name = spectrum == nil ? "model.offset" : "model.spectral_offset"
         offset = LinearLayer(&layout, name, inputs: first, outputs: grid.writtenCount, initializer: .zeros)
         gain = LinearLayer(&layout, "model.gain", inputs: first, outputs: grid.writtenCount, initializer: .zeros)
+        finisher = Finisher(&layout, configuration)
         self.layout = layout
     }
 
@@ -167,6 +169,7 @@ struct GridNetwork: Backbone {
     func callAsFunction(
         _ x: Variable, _ embedding: Embedding, features wanted: [Feature], wantsOutput: Bool, _ weights: BoundWeights
     ) -> [Variable] {
+        let given = x
         let (x, finished) = spectrum?(x, noiseLevels: embedding.noiseLevels) ?? (input: x, output: { $0 })
         let places = eachSample(scale(weights[positions], by: Self.positionScale), count: x.shape[0])
         let start = levels[0].image(convert(embedding.text.map { add(places, $0) } ?? places, to: weights.precision))
@@ -194,7 +197,8 @@ struct GridNetwork: Backbone {
         func written(_ layer: LinearLayer) -> Variable {
             reshape(convert(values(layer(stream, weights)), to: .float32), x.shape)
         }
-        return found + [finished(add(written(offset), multiply(written(gain), convert(x, to: .float32))))]
+        let rough = finished(add(written(offset), multiply(written(gain), convert(x, to: .float32))))
+        return found + [finisher?(rough, input: given, noiseLevels: embedding.noiseLevels, weights) ?? rough]
     }
 }
 

@@ -125,11 +125,8 @@ extension NetworkConfiguration {
     private static let mostTransformed = 2048
     private static let gainRange = 0.001...1000.0
 
-    /// True for a `grid` of pictures or maps under EDM's preconditioning.
     package var canHaveSpectrum: Bool {
-        backbone == .grid && prediction == .edm && exampleShape.gridSizes.count == 2
-            && exampleShape.count == imageShape.count
-            && exampleShape.gridSizes.allSatisfy { $0 * exampleShape.channelCount <= Self.mostTransformed }
+        canHaveFinisher && exampleShape.gridSizes.allSatisfy { $0 * exampleShape.channelCount <= Self.mostTransformed }
     }
 
     var spectrumFault: NetworkFault? {

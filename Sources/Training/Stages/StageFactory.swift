@@ -85,6 +85,10 @@ package struct StageFactory {
             inputs.observables = try realObservables(data, teacher: trained)
         }
         if configuration.distil.featureShare > 0 { inputs.features = try features(data) }
+        if configuration.distil.detailShare > 0 {
+            let sample = try data.sample(mostValues: 1 << 18).batch.examples
+            inputs.detail = DetailView(configuration.network.exampleShape, sample: sample, decode: decoding(data))
+        }
         let regression = configuration.regressionSchedule.map {
             TeacherPairs(
                 teacher: FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained),
@@ -117,17 +121,20 @@ package struct StageFactory {
         return { reorderAxes(decoder?.pictures(of: $0) ?? shades?.pictures(of: $0) ?? $0, [2, 0, 1]) }
     }
 
+    /// The way from the networks' numbers to examples as people get them, in units of about their deviation.
+    private func decoding(_ data: TrainingExamples) -> (Variable) -> Variable {
+        let observables = observables ?? kind.observables(of: data.source, sample: [])
+        return { Observation.ofSamples($0) { example, _ in observables.decoded(example) } }
+    }
+
     private func features(_ data: TrainingExamples) throws -> any FrozenFeatures {
         let decoder = try configuration.loadFeatureDecoder()
         guard configuration.distil.features.isEmpty else {
             return DecodedFeatures(
                 try FeatureGraph(path: configuration.distil.features), decode: try decodingForOwner(data, decoder))
         }
-        let observables = observables ?? kind.observables(of: data.source, sample: [])
-        func decoded(_ examples: Variable) -> Variable {
-            decoder?.pictures(of: examples)
-                ?? Observation.ofSamples(examples) { example, _ in observables.decoded(example) }
-        }
+        let plain = decoding(data)
+        func decoded(_ examples: Variable) -> Variable { decoder?.pictures(of: examples) ?? plain(examples) }
         let sample = try data.sample(mostValues: decoder == nil ? 1 << 20 : 1 << 16).batch.examples
         let values = (0..<sample.shape[0]).flatMap { decoded(Variable(sample.samples($0..<$0 + 1))).value.elements }
         let network = try ResNetFeatures(configuration.shapeForFeatures, sample: Tensor(values, Shape(values.count)))

@@ -1,0 +1,95 @@
+import DMDFiles
+import DMDKernels
+import DMDTensors
+import Foundation
+import Testing
+
+@testable import DMDDiffusion
+
+struct DetailDiscriminatorTests {
+    private let shape = ExampleShape(pictureSide: 8, channels: 1)
+
+    private func normal(_ count: Int, step: Int, times factor: Float) -> Tensor {
+        let numbers = RandomStream(seed: 1, purpose: .checkNoise).normal(Shape(count, 64), step: step, firstSample: 0)
+        return scale(Variable(numbers), by: factor).value
+    }
+
+    private func turn(real: Tensor, step: Int = 0) -> Turn {
+        let condition = Condition(labels: [Int](repeating: 0, count: real.shape[0]))
+        let draws = DistillationDraws(
+            student: .rollout([real]), condition: condition, realExamples: real, realCondition: condition,
+            matching: nil, studentGAN: nil, critic: nil, realGAN: nil, fakeGAN: nil)
+        return Turn(step: step, firstSample: 0, draws: draws)
+    }
+
+    private func seen(_ x: Tensor, sample: Tensor) -> [Float] {
+        let view = DetailView(shape, sample: sample) { $0 }
+        return view(Variable(x), view.part(turn(real: x), seed: 1)) { Variable(Tensor(repeating: 0, $0)) }.value
+            .elements
+    }
+
+    @Test("The levels of a file are found beside a gap and errors of rounding, and other numbers have none")
+    func levels() throws {
+        let bytes = ([0] + Array(51...130)).map { (byte: Int) in Float(byte) / 127.5 - 1 }
+        let found = try #require(DetailView.levels(of: bytes + bytes.map { $0 + 1e-6 }))
+        #expect(found.least == -1 && abs(found.step * 127.5 - 1) < 1e-4)
+        #expect(DetailView.levels(of: normal(100, step: 0, times: 1).elements) == nil)
+        #expect(DetailView.levels(of: [1, 1]) == nil)
+    }
+
+    // The second difference of independent normal numbers has the deviation √6, and half of them are below 0.674 times that.
+    @Test("Differences are read in units of their median size")
+    func units() {
+        let wide = ExampleShape(pictureSide: 80, channels: 1)
+        let rows = normal(400, step: 0, times: 1).reshaped(Shape(4, wide.count)).rows
+        let size = Neighbourhood(wide).usualSize(of: Neighbourhood.differences[2], in: rows) ?? 0
+        #expect(abs(size / (0.674 * Float(6).squareRoot()) - 1) < 0.04)
+
+        let sample = normal(100, step: 1, times: 1e-2)
+        let all = seen(sample, sample: sample)
+        let second = stride(from: 4, to: all.count, by: 5).map { abs(all[$0]) }.sorted()
+        #expect(abs(second[second.count / 2] - asinh(1)) < 0.01)
+    }
+
+    @Test("A sample is seen as its file would have it")
+    func rounding() {
+        let whole = Tensor(normal(20, step: 0, times: 3).elements.map { $0.rounded() }, Shape(20, 64))
+        let between = Tensor(whole.elements.map { $0 + 0.3 }, whole.shape)
+        #expect(zip(seen(between, sample: whole), seen(whole, sample: whole)).allSatisfy { abs($0 - $1) < 1e-4 })
+    }
+
+    @Test("It learns to tell a faint grain, and its gradient removes that")
+    func grain() throws {
+        func ramps(step: Int) -> Tensor {
+            let slopes = normal(1, step: step, times: 0.1).elements
+            return Tensor((0..<8 * 64).map { (place: Int) in slopes[place / 64] * Float(place % 8) }, Shape(8, 64))
+        }
+        func grainy(_ x: Tensor, _ size: Float, step: Int) -> Tensor {
+            add(Variable(x), Variable(normal(8, step: 1000 + step, times: size))).value
+        }
+        var (inputs, layout) = (LossInputs(DistillationConfiguration(), seed: 1), ParameterLayout())
+        inputs.detail = DetailView(shape, sample: grainy(ramps(step: 0), 0.002, step: 0)) { $0 }
+        let discriminator = DetailDiscriminator(inputs, &layout)
+        let weights = NetworkWeights(layout, seed: 1)
+        var losses: [Float] = []
+        for step in 0..<60 {
+            let (tape, gradient) = (Tape(), Tensor(repeating: 0, Shape(layout.elementCount)))
+            let turn = turn(real: grainy(ramps(step: step), 0.002, step: step), step: step)
+            let samples = grainy(ramps(step: 100 + step), 0.01, step: 100 + step)
+            losses.append(
+                discriminator.trainHead(on: samples, turn, .tracked(weights, on: tape, gradient: gradient), tape))
+            weights.update { values in
+                for index in values.buffer.indices {
+                    values.buffer[index] -= 1e-3 * gradient.pointer[index] / (abs(gradient.pointer[index]) + 1e-8)
+                }
+            }
+        }
+        #expect(abs(losses[0] - 2 * log(2)) < 0.2 && losses[59] < 0.7, "\(losses)")
+
+        let grain = normal(8, step: 500, times: 0.01)
+        let samples = add(Variable(ramps(step: 500)), Variable(grain)).value
+        let slope = discriminator.loss(of: samples, turn(real: ramps(step: 501)), critic: weights).gradient
+        func product(_ a: Tensor, _ b: Tensor) -> Float { zip(a.elements, b.elements).reduce(0) { $0 + $1.0 * $1.1 } }
+        #expect(product(slope, grain) > 0.2 * (product(slope, slope) * product(grain, grain)).squareRoot())
+    }
+}
