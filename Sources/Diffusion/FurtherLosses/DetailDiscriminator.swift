@@ -11,7 +11,7 @@ extension FurtherLossKind {
 
 /// Tells the student's pictures or maps from real ones by their ``DetailView``. It has a logit D at each of three depths.
 ///
-/// Formula (Lin et al. 2025, "Adversarial flow models"), for a sample x and a real example r: it lowers softplus(D(x) - D(r)) +
+/// Formula (adversarial flow models, arXiv 2511.22475), for a sample x and a real example r: it lowers softplus(D(x) - D(r)) +
 /// g (D(y + p ε) - D(y))² / p², where y is x or r. The second term estimates |∇D|² without second derivatives, and keeps D smooth.
 /// The student lowers softplus(D(r) - D(x)).
 final class DetailDiscriminator: LossWithHead {
