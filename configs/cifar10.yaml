@@ -43,7 +43,6 @@ distil:
   studentSigmas: [29]         # the noise must hide even the mean colour of a picture
   minIndex: 130
   maxIndex: 890               # sigma 43
-  ganMaxIndex: 590
   studentLearningRate: 1.8e-4
   criticLearningRate: 9e-4
 

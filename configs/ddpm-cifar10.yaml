@@ -40,7 +40,6 @@ distil:
   criticLearningRate: 2e-4
   warmupUpdates: 5
   decayFraction: 0.3
-  criticDecayFraction: 0.3
   ganWeight: 0.004
   ganMaxIndex: 700
   headGroups: 32

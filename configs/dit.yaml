@@ -50,7 +50,6 @@ distil:
   beta1: 0.9
   warmupUpdates: 100
   decayFraction: 0
-  criticDecayFraction: 0
   headGroups: 32
   emaDecay: 0.99
   checkpointEverySteps: 500

@@ -55,7 +55,6 @@ teacher:
   logSigmaMean: 0.6
   logSigmaDeviation: 1.5
   labelDropout: 0.1           # a tenth of the captions are left out, so that guidance works
-  maxGradientNorm: 1
   emaHalfLifeImages: 15000
   checkpointEverySteps: 1000
 

@@ -25,7 +25,6 @@ distil:
   studentSigmas: [1e9, 3, 1, 0.3333]    # t = 1, 0.75, 0.5 and 0.25
   minIndex: 20
   maxIndex: 980
-  criticPull: 0.02
   ganWeight: 0
 
 evaluate:

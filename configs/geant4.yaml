@@ -41,7 +41,6 @@ teacher:
 
 imitate:
   steps: 800
-  checkpointEverySteps: 1600
 
 distil:
   recipe: short
@@ -53,11 +52,8 @@ distil:
   matchedFraction: 0.25       # teacher and critic denoise one shower in four
   studentLearningRate: 6e-4
   decayFraction: 0.95
-  criticDecayFraction: 0.2
-  observableShare: 18         # the discriminator on each layer's observables is the strongest loss
-  ganWeight: 0                # no discriminator on the critic's features
+  ganShare: 18                # the discriminator on each layer's observables is the strongest loss
   criticGanWeight: 1
-  coverageShare: 0
   checkpointEverySteps: 750
 
 evaluate:

@@ -41,7 +41,6 @@ distil:
   microbatches: 8
   studentSigmas: [1e9, 9, 3, 1]    # t / (1 - t) of t = 1, 0.9, 0.75 and 0.5; for one step only the first
   teacherGuidance: 4
-  criticPull: 0.02            # without it, SenseFlow's authors saw no convergence with this model
   ganWeight: 1e-3
   minIndex: 20
   maxIndex: 980
@@ -50,7 +49,6 @@ distil:
   beta1: 0.9
   warmupUpdates: 100
   decayFraction: 0
-  criticDecayFraction: 0
   headGroups: 32
   emaDecay: 0.99
   checkpointEverySteps: 500

@@ -34,7 +34,7 @@ teacher:
 
 # The published settings, with smaller batches, fewer updates, and adapters for the critic too. The original has batches
 # of 128 and 3,800 student updates. It trains all weights at a learning rate of 5e-7, or adapters of the student at
-# 5e-5. Its critic does not know the student's sampling step: see distil.criticKnowsCall and distil.earlierCallLevels.
+# 5e-5. Its critic does not know the student's sampling step, as with distil.recipe paper.
 distil:
   loraRank: 32                # 64 and loraAlpha 8 in the paper, which need 5 GB more
   loraAlpha: 4                # loraRank 0 trains all weights; then use learning rates of 5e-7, and 45 GiB on each of 64 machines
@@ -51,7 +51,6 @@ distil:
   beta1: 0.9
   warmupUpdates: 100
   decayFraction: 0
-  criticDecayFraction: 0
   ganWeight: 5e-3
   criticGanWeight: 1e-2
   headGroups: 32

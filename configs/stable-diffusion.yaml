@@ -53,7 +53,6 @@ distil:
   beta1: 0.9
   warmupUpdates: 100
   decayFraction: 0
-  criticDecayFraction: 0
   ganWeight: 1e-3
   criticGanWeight: 1e-2
   headGroups: 32

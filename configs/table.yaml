@@ -31,7 +31,6 @@ teacher:
 
 imitate:
   steps: 2000
-  checkpointEverySteps: 2000
 
 distil:
   recipe: short

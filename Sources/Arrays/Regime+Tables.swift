@@ -29,8 +29,9 @@ extension Regime {
     /// With few classes an imitation comes so near its teacher that steps of the usual length would shake the student's numbers.
     static let tablesOfFewClasses = tables.imitatingRows(share: 0.45).with([
         Rule(\.distil.studentLearningRate, "short steps after a long imitation") {
-            ($0.usualStudentRate / ($0.imitates ? 10 : 1)).readable()
-        }
+            ($0.usualStudentRate / ($0.imitates ? 40 : 1)).readable()
+        },
+        Rule(\.distil.matchedFraction, 0.25, "matching has little to add to a long imitation"),
     ])
 }
 

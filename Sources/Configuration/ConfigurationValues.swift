@@ -168,11 +168,8 @@ extension DistillationConfiguration.Recipe: ConfigurationWord {}
 extension ImitationConfiguration.Distance: ConfigurationWord {}
 extension MatrixOptimizer: ConfigurationWord {}
 extension TeacherConfiguration.Sampler: ConfigurationWord {}
-extension DistillationConfiguration.StudentInput: ConfigurationWord {}
 extension DistillationConfiguration.TrainedCalls: ConfigurationWord {}
-extension DistillationConfiguration.EarlierCallLevels: ConfigurationWord {}
-extension DistillationConfiguration.CriticLevels: ConfigurationWord {}
-extension DistillationConfiguration.RegressionDistance: ConfigurationWord {}
+extension DistillationConfiguration.DiscriminatorKind: ConfigurationWord {}
 extension DistillationConfiguration.TeacherKind: ConfigurationWord {}
 
 extension GANWeight: ConfigurationValue {

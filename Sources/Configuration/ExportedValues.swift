@@ -4,9 +4,9 @@ package enum ExportedValues: Sendable, Equatable {
     case raw
     /// Its moving average.
     case average
-    /// The average that was nearest to held-out data.
+    /// The average that was nearest to the data.
     case best
-    /// Another moving average, of `distil.emaFurtherDecays`.
+    /// A second moving average.
     case furtherAverage(decay: Double)
 
     /// `raw`, `average`, `average-0.999`.

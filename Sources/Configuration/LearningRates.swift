@@ -22,15 +22,10 @@ extension ImitationConfiguration {
 }
 
 extension DistillationConfiguration {
-    package var studentLearningRateSchedule: LearningRateSchedule {
-        learningRateSchedule(peak: studentLearningRate, decayFraction: decayFraction)
-    }
+    package var studentLearningRateSchedule: LearningRateSchedule { learningRateSchedule(peak: studentLearningRate) }
+    package var criticLearningRateSchedule: LearningRateSchedule { learningRateSchedule(peak: criticLearningRate) }
 
-    package var criticLearningRateSchedule: LearningRateSchedule {
-        learningRateSchedule(peak: criticLearningRate, decayFraction: criticDecayFraction)
-    }
-
-    private func learningRateSchedule(peak: Double, decayFraction: Double) -> LearningRateSchedule {
+    private func learningRateSchedule(peak: Double) -> LearningRateSchedule {
         LearningRateSchedule(
             peak: Float(peak * learningRateFactor), warmupUpdates: warmupUpdates, totalUpdates: studentUpdates,
             decayFraction: Float(decayFraction))

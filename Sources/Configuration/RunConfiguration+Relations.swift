@@ -29,10 +29,6 @@ extension RunConfiguration {
                     ? "\($0.teacher.labelDropout.yaml) needs a network that reads labels; use 0, or network.conditional true"
                     : nil
             },
-            ConfigurationRelation("teacher.correctorNoise", ["teacher.sampler"]) {
-                $0.teacher.correctorNoise == 1 || $0.teacher.sampler == .predictorCorrector
-                    ? nil : "is for teacher.sampler predictorCorrector; set that too, or leave it out"
-            },
             ConfigurationRelation("distil.ratio", ["distil.matchingWeight"]) {
                 $0.distil.ratio == .automatic && $0.distil.matchingWeight == 0
                     ? "auto needs the matching loss, but distil.matchingWeight is 0; use a number" : nil
@@ -42,34 +38,11 @@ extension RunConfiguration {
                     ? nil
                     : "is for networks with a text encoder of their own; name prompts in data.source, or leave it out"
             },
-            ConfigurationRelation("distil.prompts", ["distil.ganWeight", "distil.studentInput"]) {
-                $0.distil.prompts.isEmpty
-                    || !$0.distil.usesRealExamples && $0.distil.studentInput == .backwardSimulation
-                    ? nil
-                    : "has captions without pictures; use distil.recipe plain, distil.ganWeight 0 and no noisedData"
-            },
-            ConfigurationRelation("distil.studentInput", ["distil.studentSigmas"]) {
-                $0.distil.studentInput == .noisedData && $0.distil.studentSigmas.count == 1
-                    ? "noisedData only changes calls after the first, but distil.studentSigmas has one; leave it out"
-                    : nil
-            },
-            ConfigurationRelation("distil.trainedCalls", ["distil.studentInput"]) {
-                $0.distil.trainedCalls == .last && $0.distil.studentInput == .noisedData
-                    ? "last needs distil.studentInput backwardSimulation, or no loss sees the earlier calls" : nil
-            },
-            ConfigurationRelation("evaluate.student", ["distil.emaFurtherDecays"]) {
-                guard case .furtherAverage(let decay) = $0.evaluate.student,
-                    !$0.distil.emaFurtherDecays.contains(decay)
-                else { return nil }
-                return
-                    "\(decay.yaml) is not in distil.emaFurtherDecays (\($0.distil.emaFurtherDecays.yaml)); add it there"
-            },
-            ConfigurationRelation("evaluate.student", ["distil.keepsBest"]) {
-                $0.evaluate.student == .best && !$0.distil.keepsBest
-                    ? "best needs distil.keepsBest true; use average" : nil
+            ConfigurationRelation("distil.prompts", ["distil.ganWeight"]) {
+                $0.distil.prompts.isEmpty || !$0.usesRealExamples
+                    ? nil : "has captions without pictures; use distil.recipe plain and distil.ganWeight 0"
             },
             ConfigurationRelation("network.channelMultipliers", networkKeyNames + headKeys, headProblem),
-            ConfigurationRelation("distil.headResolutions", networkKeyNames + headKeys, headResolutionsProblem),
             ConfigurationRelation("launch.device", networkKeyNames) {
                 $0.launch.usesOwnKernels || !$0.network.faults.isEmpty
                     || $0.network.makeBackbone().isMadeOfKernels
@@ -82,13 +55,8 @@ extension RunConfiguration {
                     ? "0 needs a GAN, but distil.ganWeight is 0 too; make one of them positive" : nil
             },
             ConfigurationRelation("distil.criticGanWeight", ["distil.ganWeight"]) {
-                ($0.distil.usesGAN || $0.distil.observableShare + $0.distil.detailShare > 0)
-                    && $0.distil.criticGanWeight == 0
+                $0.distil.usesGAN && $0.distil.criticGanWeight == 0
                     ? "0 leaves the discriminator untrained; make it positive, or set distil.ganWeight 0 too" : nil
-            },
-            ConfigurationRelation("distil.detailShare", ["data.source", "data.transform"]) {
-                $0.distil.detailShare > 0 && ($0.network.planeSizes?.min() ?? 0) < 8
-                    ? "is for pictures and maps of at least 8 x 8; leave it out" : nil
             },
             ConfigurationRelation("distil.pairs", ["distil.regressionWeight"]) {
                 $0.distil.regressionWeight > 0 && $0.distil.pairs == 0
@@ -171,42 +139,18 @@ extension RunConfiguration {
         }
     }
 
-    private static let headKeys = ["distil.headGroups", "distil.ganWeight"]
+    private static let headKeys = ["distil.headGroups", "distil.ganWeight", "distil.discriminator"]
 
     /// The discriminator head's group norm has its own number of groups.
     @Sendable private static func headProblem(_ configuration: RunConfiguration) -> String? {
-        guard configuration.distil.usesGAN, configuration.network.faults.isEmpty else { return nil }
+        guard configuration.distil.usesHead, configuration.network.faults.isEmpty else { return nil }
         guard let channels = configuration.network.makeBackbone().headFeature?.channels else {
-            return "the network has no feature that a discriminator can read; use distil.ganWeight 0"
+            return "the network has no feature that a discriminator can read; use distil.discriminator data"
         }
         guard channels.isMultiple(of: configuration.distil.headGroups) else {
             return
                 "the coarsest level has \(channels) channels, which the discriminator head cannot split into "
                 + "distil.headGroups (\(configuration.distil.headGroups)); make one a multiple of the other"
-        }
-        return nil
-    }
-
-    /// Each head needs its own level of the encoder, and must be able to split its channels evenly.
-    @Sendable private static func headResolutionsProblem(_ configuration: RunConfiguration) -> String? {
-        let wanted = configuration.distil.headResolutions
-        guard configuration.distil.usesGAN, !wanted.isEmpty, configuration.network.faults.isEmpty,
-            headProblem(configuration) == nil
-        else {
-            return nil
-        }
-        let network = configuration.network.makeBackbone()
-        let groups = configuration.distil.headGroups
-        for (place, resolution) in wanted.enumerated() {
-            guard let channels = network.feature(resolution: resolution)?.channels else {
-                let known = Set(network.features.map(\.height)).sorted(by: >)
-                return "no level has resolution \(resolution); the network has \(known.yaml)"
-            }
-            if wanted[..<place].contains(resolution) { return "\(resolution) is given twice" }
-            if !channels.isMultiple(of: groups) {
-                return "the level of \(resolution) has \(channels) channels, which a head cannot split into "
-                    + "distil.headGroups (\(groups)); leave it out or change one of them"
-            }
         }
         return nil
     }

@@ -48,7 +48,7 @@ extension RunConfiguration: ConfigurationFile {
             "data.known", \.data.known, .any,
             "the condition with the values that samples have where data.mask is 0; empty = they are 0 there", files: []),
         ConfigurationKey(
-            "data.fromTeacher", \.data.fromTeacher, .any,
+            "data.fromTeacher", \.distil.examplesAreSamples, .any,
             "true = the examples are samples of the teacher, as dmd2 data draw writes them, and no real data"),
         ConfigurationKey(
             "data.separator", \.data.table.separator, .any,
@@ -243,11 +243,6 @@ extension RunConfiguration: ConfigurationFile {
             "precision.critic", \.precision.critic, .any,
             "number format of the critic's activations; its discriminator always computes in float32",
             binding: .stage(.distil)),
-        ConfigurationKey(
-            "precision.flushesSubnormals", \.flushesSubnormals, .any,
-            "true = round tiny (subnormal) floating-point results to 0 in training, because they slow down "
-                + "Intel's processors",
-            binding: .stage(.teacher)),
     ]
 
     private static let teacherKeys: [ConfigurationKey<Self>] = [
@@ -277,16 +272,12 @@ extension RunConfiguration: ConfigurationFile {
             "teacher.optimizer", \.teacher.optimizer, .any,
             "optimiser of the weight matrices; all other weights use AdamW"),
         ConfigurationKey("teacher.learningRate", \.teacher.learningRate, .positive, "learning rate"),
-        ConfigurationKey("teacher.weightDecay", \.teacher.weightDecay, .notNegative, "AdamW weight decay"),
         ConfigurationKey(
             "teacher.warmupSteps", \.teacher.warmupSteps, .atLeast(0),
             "learning-rate warm-up steps"),
         ConfigurationKey(
             "teacher.decayFraction", \.teacher.decayFraction, .within(0...1),
             "final fraction of the steps over which the learning rate decays linearly to zero"),
-        ConfigurationKey(
-            "teacher.maxGradientNorm", \.teacher.maxGradientNorm, .positive,
-            "gradient-norm clipping threshold"),
         ConfigurationKey(
             "teacher.logSigmaMean", \.teacher.logSigmaMean, .any,
             "mean of ln(sigma), where sigma is the noise level in training; for the karras schedule"),
@@ -296,11 +287,9 @@ extension RunConfiguration: ConfigurationFile {
             "teacher.labelDropout", \.teacher.labelDropout, .belowOne,
             "probability of dropping label and caption, for classifier-free guidance; 0 = never"),
         ConfigurationKey(
-            "teacher.emaHalfLifeImages", \.teacher.emaHalfLifeImages, .atLeast(1),
-            "half-life of the exponential moving average (EMA) of the weights, in examples"),
-        ConfigurationKey(
-            "teacher.emaRamp", \.teacher.emaRamp, .any,
-            "true = limit the moving average to roughly the last 5% of the steps so far"),
+            "teacher.emaHalfLifeImages", \.teacher.emaHalfLifeImages, .atLeast(0),
+            "half-life of the exponential moving average (EMA) of the weights, in examples; 0 = it spans the last 5% of the steps"
+        ),
         ConfigurationKey(
             "teacher.sampler", \.teacher.sampler, .any,
             "how the teacher generates samples. Two samplers make two network calls per step: heun (Heun's "
@@ -309,10 +298,6 @@ extension RunConfiguration: ConfigurationFile {
                 + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). Two add noise on the way: ancestral (as in DDPM) "
                 + "and predictorCorrector (with a Langevin step at each level, so two calls). The last four choose their noise "
                 + "levels from teacher.logSigmaMean", binding: .stage(.imitate)),
-        ConfigurationKey(
-            "teacher.correctorNoise", \.teacher.correctorNoise, .within(0...2),
-            "factor of the noise that the corrector of predictorCorrector adds; below 1, samples are cleaner and less varied",
-            binding: .stage(.imitate)),
         ConfigurationKey(
             "teacher.samples", \.teacher.samples, .any,
             "a file of samples that you drew with an ONNX teacher, with the arrays and some of the conditions of the data; the verdict "
@@ -350,13 +335,6 @@ extension RunConfiguration: ConfigurationFile {
             "squares = mean squared error; detail = absolute errors of the values and of their differences between neighbours; "
                 + "relative = the logarithm of each row's error"
         ),
-        ConfigurationKey(
-            "imitate.clipsSamples", \.imitate.clipsSamples, .any,
-            "clip the teacher's samples and pairs to network.studentRange, so that the student can reach them"),
-        ConfigurationKey(
-            "imitate.checkpointEverySteps", \.imitate.checkpointEverySteps, .atLeast(1),
-            "checkpoint interval, in steps",
-            binding: .never),
     ]
 
     private static let distilKeys: [ConfigurationKey<Self>] = [
@@ -373,8 +351,6 @@ extension RunConfiguration: ConfigurationFile {
             "distil.studentUpdates", \.distil.studentUpdates, .atLeast(1),
             "length of the distillation, in updates of the student",
             binding: .never),
-        ConfigurationKey(
-            "distil.seed", \.distil.seed, .any, "seed of the distillation; 0 = run.seed", binding: .stage(.imitate)),
         ConfigurationKey(
             "distil.prompts", \.distil.prompts, .any,
             "text file of prompts to distil on, without images; empty = the captions of the data",
@@ -396,34 +372,12 @@ extension RunConfiguration: ConfigurationFile {
             "noise level of each sampling step of the student, descending; a single one makes a one-step student",
             binding: .stage(.imitate)),
         ConfigurationKey(
-            "distil.studentInput", \.distil.studentInput, .any,
-            "training input of sampling steps after the first: the student's own samples (backwardSimulation), or "
-                + "noised real images (noisedData)"),
-        ConfigurationKey(
             "distil.trainedCalls", \.distil.trainedCalls, .any,
             "sampling steps whose results enter the losses: all, or only the last"),
-        ConfigurationKey(
-            "distil.criticKnowsCall", \.distil.criticKnowsCall, .any,
-            "true = condition the critic on the sampling step that made the image; for multi-step students"),
-        ConfigurationKey(
-            "distil.earlierCallLevels", \.distil.earlierCallLevels, .any,
-            "noise levels of the distribution-matching loss for sampling steps before the last: from the next step's "
-                + "level up (fromNextCall), or all"),
-        ConfigurationKey(
-            "distil.criticLevels", \.distil.criticLevels, .any,
-            "noise levels at which the critic learns to denoise: those of the distribution-matching loss (matched), or all"
-        ),
         ConfigurationKey(
             "distil.teacherGuidance", \.distil.teacherGuidance, .notNegative,
             "classifier-free guidance scale of the teacher that the student learns from; 1 = no guidance",
             binding: .stage(.imitate)),
-        ConfigurationKey(
-            "distil.matchedGuidanceFraction", \.distil.matchedGuidanceFraction, .within(0...1),
-            "fraction of that guidance in the distribution-matching loss; the samples that the student imitates have all of it"
-        ),
-        ConfigurationKey(
-            "distil.keepsGuidance", \.distil.keepsGuidance, .any,
-            "true = the losses on real data cannot move a sample along the direction of the teacher's guidance"),
         ConfigurationKey(
             "distil.minIndex", \.distil.minIndex, .within(0...999),
             "lowest noise level of the distribution-matching loss, as an index of the schedule; 0 = least noise"),
@@ -433,10 +387,6 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey(
             "distil.levelShift", \.distil.levelShift, .within(0.01...100),
             "timestep shift of the noise levels between minIndex and maxIndex; above 1 = more noise"),
-        ConfigurationKey(
-            "distil.criticPull", \.distil.criticPull, .belowOne,
-            "after each student update, move the critic's weights this fraction of the way towards the "
-                + "student's; 0 = not at all"),
         ConfigurationKey(
             "distil.loraRank", \.distil.loraRank, .atLeast(0),
             "LoRA rank of student and critic, as adapters on the frozen teacher; 0 = train all weights",
@@ -462,7 +412,6 @@ extension RunConfiguration: ConfigurationFile {
             binding: .never),
         ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),
-        ConfigurationKey("distil.weightDecay", \.distil.weightDecay, .notNegative, "AdamW weight decay"),
         ConfigurationKey(
             "distil.matchingWeight", \.distil.matchingWeight, .notNegative,
             "weight of the distribution-matching loss for the student; 0 = GAN alone"),
@@ -474,9 +423,6 @@ extension RunConfiguration: ConfigurationFile {
             "weight of DMD's regression loss for the student; 0 = none, auto = 0.25 for one sampling step, 2 for several",
             following: { $0.distil.callDependentSettings.regressionWeight }),
         ConfigurationKey(
-            "distil.regressionDistance", \.distil.regressionDistance, .any,
-            "distance of the regression loss: between pixels (mse), or between classifier features (features)"),
-        ConfigurationKey(
             "distil.pairs", \.distil.pairs, .atLeast(0),
             "pairs of noise and sample that the teacher draws for the regression loss, roughly"),
         ConfigurationKey(
@@ -485,6 +431,10 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey(
             "distil.ganWeight", \.distil.ganWeight, .weight,
             "weight of the GAN loss for the student; 0 = no GAN, auto = adjusted to reach distil.ganShare"),
+        ConfigurationKey(
+            "distil.discriminator", \.distil.discriminator, .any,
+            "what the discriminator of the GAN loss reads: the critic's features, as in the paper (critic), or the examples "
+                + "themselves (data)"),
         ConfigurationKey(
             "distil.ganShare", \.distil.ganShare, .positive,
             "strength of the GAN loss if distil.ganWeight is auto: the norm of its gradient at the samples, "
@@ -511,12 +461,9 @@ extension RunConfiguration: ConfigurationFile {
             "distil.criticGanWeight", \.distil.criticGanWeight, .notNegative, "weight of the GAN loss for the critic"),
         ConfigurationKey(
             "distil.ganMaxIndex", \.distil.ganMaxIndex, .within(1...1000),
-            "the discriminator sees noise levels below this index; 1 = clean images only"),
+            "the discriminator on the critic sees noise levels below this index; 1 = clean images only"),
         ConfigurationKey(
-            "distil.headResolutions", \.distil.headResolutions, .positiveElements,
-            "encoder resolutions of the critic with a discriminator head each; [] = only the bottleneck"),
-        ConfigurationKey(
-            "distil.headGroups", \.distil.headGroups, .atLeast(1), "group-norm groups of the discriminator heads"),
+            "distil.headGroups", \.distil.headGroups, .atLeast(1), "group-norm groups of that discriminator"),
         ConfigurationKey(
             "distil.maxGradientNorm", \.distil.maxGradientNorm, .positive,
             "gradient-norm clipping threshold", binding: .stage(.imitate)),
@@ -525,26 +472,14 @@ extension RunConfiguration: ConfigurationFile {
             "learning-rate warm-up updates, for student and critic each"),
         ConfigurationKey(
             "distil.decayFraction", \.distil.decayFraction, .within(0...1),
-            "final fraction of the student updates over which the learning rate decays linearly to zero"),
+            "final fraction of the student updates over which both learning rates decay linearly to zero"),
         ConfigurationKey(
-            "distil.criticDecayFraction", \.distil.criticDecayFraction, .within(0...1),
-            "final fraction of the student updates over which the critic's learning rate decays linearly to zero"),
-        ConfigurationKey(
-            "distil.emaDecay", \.distil.emaDecay, .belowOne,
-            "decay of the exponential moving average (EMA) of the student's weights, per student update"),
-        ConfigurationKey(
-            "distil.emaRamp", \.distil.emaRamp, .any,
-            "true = limit the moving average to roughly the last 5% of the updates so far"),
-        ConfigurationKey(
-            "distil.keepsBest", \.distil.keepsBest, .any,
-            "true = compare the student's moving average with the data ten times during training, and also keep "
-                + "the latest version that is not clearly worse than the best"),
-        ConfigurationKey(
-            "distil.emaFurtherDecays", \.distil.emaFurtherDecays, .decays,
-            "decays of additional moving averages to keep"),
+            "distil.emaDecay", \.distil.emaDecay, .within(0...1),
+            "decay of the exponential moving average (EMA) of the student's weights, per student update; 1 = it spans the last 5% of the updates"
+        ),
         ConfigurationKey(
             "distil.checkpointEverySteps", \.distil.checkpointEverySteps, .atLeast(1),
-            "checkpoint interval, in steps; a step is one critic update", binding: .never),
+            "checkpoint interval, in steps, also of imitate; a step is one critic update", binding: .never),
     ]
 
     private static let evaluateKeys: [ConfigurationKey<Self>] = [
@@ -562,8 +497,9 @@ extension RunConfiguration: ConfigurationFile {
             "samples that each rank generates at a time"),
         ConfigurationKey(
             "evaluate.student", \.evaluate.student, .any,
-            "student weights to evaluate: average (the moving average), best (see distil.keepsBest), raw (not "
-                + "averaged), or one of distil.emaFurtherDecays",
+            "student weights to evaluate: average (the moving average), raw (not averaged), best (the latest average that is not "
+                + "clearly worse than another, in ten comparisons with the data), or the decay of a second average; the "
+                + "last two must be chosen before distil",
             mayChangeOnResume: true),
         ConfigurationKey(
             "evaluate.everyStudentUpdates", \.evaluate.everyStudentUpdates, .atLeast(0),

@@ -20,8 +20,6 @@ package struct RunConfiguration: Sendable, Equatable {
 
     /// The number formats in which the networks compute.
     package var precision = PrecisionConfiguration()
-    /// It is not in `precision`, which falls back to float32 as a whole.
-    package var flushesSubnormals = true
 
     /// The stage that trains the teacher.
     package var teacher = TeacherConfiguration()
@@ -117,8 +115,6 @@ package struct DataConfiguration: Sendable, Equatable {
     package var conditions: [String] = []
     /// The conditions that make an ``EntryMask``: its flags, and its known values. Each may be empty.
     package var mask = "", known = ""
-    /// True if the examples are the teacher's own samples.
-    package var fromTeacher = false
 
     /// What is stated about a table of text. Readers take ``RunConfiguration/tableHints``.
     package var table = TableHints()

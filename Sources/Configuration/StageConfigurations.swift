@@ -51,9 +51,6 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// AdamW learning rate.
     package var learningRate = 1e-3
 
-    /// AdamW's decoupled weight decay.
-    package var weightDecay = 0.01
-
     /// Updates of linear learning-rate warm-up.
     package var warmupSteps = 100
 
@@ -61,7 +58,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
     package var decayFraction = 0.33
 
     /// Largest L2 norm of a gradient; a longer one is scaled down to it.
-    package var maxGradientNorm = 10.0
+    package var maxGradientNorm: Double { optimizer == .muon ? 1 : 10 }
 
     /// Mean of ln sigma, the noise level drawn for each image on the `karras` schedule.
     package var logSigmaMean = -1.2
@@ -73,11 +70,8 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// denoise without a label. For a teacher from a file, this is the value that it was trained with.
     package var labelDropout = 0.0
 
-    /// Images after which a weight's share in the moving average has halved.
+    /// Images after which a weight's share in the moving average has halved. With 0, the average spans about the last twentieth of the updates.
     package var emaHalfLifeImages = 9000
-
-    /// True if the average is shorter while the updates are few, so that it always spans about the last twentieth of them.
-    package var emaRamp = false
 
     /// Updates between two checkpoints.
     package var checkpointEverySteps = 500
@@ -91,8 +85,6 @@ package struct TeacherConfiguration: Sendable, Equatable {
     }
 
     package var sampler = Sampler.heun
-    /// Multiplies the noise that the corrector of `predictorCorrector` adds.
-    package var correctorNoise = 1.0
     /// A file with samples that the teacher's owner has drawn, for the evaluation. Empty: the run draws them.
     package var samples = ""
 
@@ -106,7 +98,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
         case .ancestral, .predictorCorrector:
             AncestralSampler(
                 steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation),
-                correctorNoise: sampler == .ancestral ? nil : Float(correctorNoise))
+                corrects: sampler == .predictorCorrector)
         case .multistep:
             MultistepSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
         }
@@ -117,7 +109,7 @@ package struct TeacherConfiguration: Sendable, Equatable {
     package var isONNX: Bool { weights.lowercased().hasSuffix(".onnx") }
 
     /// Decay per update of the moving-average weights: 0.5^(batch / half-life).
-    package var emaDecay: Double { pow(0.5, Double(batch) / Double(emaHalfLifeImages)) }
+    package var emaDecay: Double { emaHalfLifeImages == 0 ? 1 : pow(0.5, Double(batch) / Double(emaHalfLifeImages)) }
 }
 
 /// The settings of the `classifier` stage: the small network that gives the Fréchet distance and the class agreement.
@@ -135,7 +127,7 @@ package struct ClassifierConfiguration: Sendable, Equatable {
     package var learningRate = 2e-3
 }
 
-/// The settings of the `imitate` stage. Batch, optimiser and the student's calls are those of `distil`.
+/// The settings of the `imitate` stage. Batch, optimiser, checkpoints and the student's calls are those of `distil`.
 package struct ImitationConfiguration: Sendable, Equatable {
     /// Updates. 0: no such stage, and the student starts as the teacher's denoiser.
     package var steps = 0
@@ -151,12 +143,6 @@ package struct ImitationConfiguration: Sendable, Equatable {
     package enum Distance: String, Sendable, CaseIterable { case squares, detail, relative }
 
     package var distance = Distance.squares
-
-    /// A target beyond the student's range is never reached, so it would push the weights outwards without end.
-    package var clipsSamples = true
-
-    /// Updates between two checkpoints.
-    package var checkpointEverySteps = 500
 }
 
 /// The settings of the `evaluate` stage.
@@ -230,6 +216,10 @@ extension RunConfiguration {
         return network.guidedTimeRange.map { PartlyGuidedSampler(sampler, network.preconditioning, times: $0) }
             ?? sampler
     }
+
+    /// True if the distillation compares its students with the data, and keeps one.
+    package var keepsBestStudent: Bool { evaluate.student == .best }
+    package var usesRealExamples: Bool { distil.usesRealExamples || keepsBestStudent }
 
     /// True if `ddim` suits the teacher best: multistep methods extrapolate the jump at either end of the guided times.
     package var needsSingleSteps: Bool { !network.guidedTimes.isEmpty && !network.prediction.magnifiesErrors }

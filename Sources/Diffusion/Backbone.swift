@@ -58,8 +58,6 @@ extension Backbone {
     /// How many of the features must be computed to know the wanted ones.
     package func featureCount(for wanted: [Feature]) -> Int { (features.lastIndex(where: wanted.contains) ?? -1) + 1 }
 
-    /// The last feature with this height, which a key such as `distil.headResolutions` names.
-    package func feature(resolution: Int) -> Feature? { features.last { $0.height == resolution } }
 }
 
 /// A state inside a network that a discriminator can read, as an image of many channels.

@@ -109,23 +109,6 @@ package func meanSquaredDistance(_ images: Tensor, _ targets: Tensor) -> LossGra
     weightedSquaredError(images, targets, weights: [Float](repeating: 1, count: images.shape[0]))
 }
 
-/// The mean over images and features of (f(x) - f(y))². The gradient goes through f, but the weights of f do not
-/// change.
-///
-/// Shapes: the features of N images `[N, ...]`.
-package func featureDistance(
-    _ images: Tensor, _ targets: Tensor, features: (Variable) -> Variable
-) -> LossGradient {
-    let tape = Tape()
-    let copy = tape.input(images)
-    let wanted = features(Variable(targets)).value
-    let found = features(copy)
-    let loss = meanSquaredDistance(found.value, wanted)
-    tape.backward([(found, loss.gradient)])
-    guard let slope = copy.slot?.gradient else { preconditionFailure("featureDistance: no gradient at the images") }
-    return LossGradient(loss: loss.loss, gradient: slope)
-}
-
 /// |x|² of each sample.
 func squaredNorms(_ samples: Tensor) -> [Double] {
     let size = samples.shape.countPerSample
@@ -144,41 +127,19 @@ func deceptionLoss(of x: Tensor, weight: Float, _ logits: (Variable) -> Variable
     return LossGradient(loss: loss.loss, gradient: slope)
 }
 
-/// The energy distance between two sets of rows (Székely and Rizzo 2013), without the term that only depends on the real ones,
-/// and its derivative by the generated ones. Each real row draws all generated ones, however far, so rare kinds are not forgotten.
+/// The energy distance between two sets of rows (Székely and Rizzo 2013), without the term that only depends on the real ones.
 ///
 /// Formula: 2 mean |x - r| - mean |x - x'|, over all pairs of different rows. Shapes: `[N, K]` and `[M, K]`.
-package func energyDistance(_ generated: Tensor, to real: Tensor) -> LossGradient {
-    let count = generated.shape[0]
-    func squares(_ rows: Tensor) -> [Float] { squaredNorms(rows).map { Float($0) } }
-    let own = squares(generated)
-    /// The sum of the distances to other rows, and the sum of the unit vectors from them.
-    func distances(to others: Tensor, areOwn: Bool) -> (sum: Double, directions: Variable) {
-        let inverses = product(generated, others, transposed: true)
-        let theirs = Tensor(areOwn ? own : squares(others), Shape(others.shape[0]))
-        var (sum, totals) = (0.0, [Float]())
-        for row in 0..<count {
-            let line = inverses.pointer + row * theirs.count
-            func invert(_ columns: Range<Int>) -> SIMD2<Float> {
-                VectorMath.invertDistances(
-                    line + columns.lowerBound, square: own[row], others: theirs.pointer + columns.lowerBound,
-                    count: columns.count)
-            }
-            let sums = areOwn ? invert(0..<row) + invert(row + 1..<count) : invert(0..<theirs.count)
-            if areOwn { line[row] = 0 }
-            sum += Double(sums[0])
-            totals.append(sums[1])
+package func energyDistance(_ generated: Tensor, to real: Tensor) -> Double {
+    let (count, own) = (generated.shape[0], squaredNorms(generated))
+    func sumOfDistances(to others: Tensor) -> Double {
+        let (products, theirs) = (product(generated, others, transposed: true).elements, squaredNorms(others))
+        return products.indices.reduce(0) {
+            $0 + abs(own[$1 / theirs.count] + theirs[$1 % theirs.count] - 2 * Double(products[$1])).squareRoot()
         }
-        let pulled = Variable(product(inverses, others))
-        return (sum, blend(Variable(generated), totals, pulled, totals.map { _ in -1 }))
     }
-    let (between, within) = (distances(to: real, areOwn: false), distances(to: generated, areOwn: true))
-    let (pairs, ownPairs) = (Float(count * real.shape[0]), Float(max(1, count * (count - 1))))
-    return LossGradient(
-        loss: 2 * Float(between.sum) / pairs - Float(within.sum) / ownPairs,
-        gradient: blend(
-            between.directions, own.map { _ in 2 / pairs }, within.directions, own.map { _ in -2 / ownPairs }
-        ).value)
+    return 2 * sumOfDistances(to: real) / Double(count * real.shape[0])
+        - sumOfDistances(to: generated) / Double(max(1, count * (count - 1)))
 }
 
 /// A distance for rows, in which halving a small error gains as much as halving a large one. So a narrow posterior is learnt as well as a wide

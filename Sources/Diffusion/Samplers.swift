@@ -55,7 +55,7 @@ package struct StudentSampler: Sendable {
     }
 
     /// Images noised to the level of a call.
-    package func noised(_ images: Tensor, toCall call: Int, noise: Tensor) -> Tensor {
+    private func noised(_ images: Tensor, toCall call: Int, noise: Tensor) -> Tensor {
         DMDDiffusion.noised(Variable(images), sigma: level(call, images.shape[0]), noise: noise).value
     }
 
@@ -381,24 +381,24 @@ package struct DPMSolverSampler: TeacherSampler {
 /// the predictor-corrector sampler of Song et al. 2021. The first noise of an image is the seed of its later noise.
 ///
 /// Formula, with q = s'/s: x' = D + q² (x - D) + s' √(1 - q²) z. Before that, the corrector takes a step of Langevin's
-/// dynamics, x + 2 r² (D - x) + 2 r s c z, where r is the ratio of signal to noise and c the factor of its noise.
+/// dynamics, x + 2 r² (D - x) + 2 r s z, where r is the ratio of signal to noise.
 package struct AncestralSampler: TeacherSampler {
     private let steps: Int
     private let guidance: Float
     private let logSigma: (mean: Double, deviation: Double)
-    private let correctorNoise: Float?
+    private let corrects: Bool
 
     private static let signalToNoise: Float = 0.2
 
-    /// `correctorNoise` is c; nil for no corrector. The other arguments are those of ``MultistepSampler``.
+    /// The other arguments are those of ``MultistepSampler``.
     package init(
-        steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double), correctorNoise: Float? = nil
+        steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double), corrects: Bool = false
     ) {
         precondition(steps >= 2, "AncestralSampler: \(steps) steps")
-        (self.steps, self.guidance, self.logSigma, self.correctorNoise) = (steps, guidance, logSigma, correctorNoise)
+        (self.steps, self.guidance, self.logSigma, self.corrects) = (steps, guidance, logSigma, corrects)
     }
 
-    package var networkCalls: Int { steps * (correctorNoise == nil ? 1 : 2) * (guidance == 1 ? 1 : 2) }
+    package var networkCalls: Int { steps * (corrects ? 2 : 1) * (guidance == 1 ? 1 : 2) }
 
     package func sample(
         _ denoiser: Denoiser, _ weights: NetworkWeights, noise: Tensor, condition: Condition, stops: [Float],
@@ -426,7 +426,7 @@ package struct AncestralSampler: TeacherSampler {
         for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
             if stops.contains(sigma) { atStop(x.value) }
             let (r, kept) = (Self.signalToNoise, next * next / (sigma * sigma))
-            if let correctorNoise { move(at: sigma, keeping: 1 - 2 * r * r, adding: 2 * r * sigma * correctorNoise) }
+            if corrects { move(at: sigma, keeping: 1 - 2 * r * r, adding: 2 * r * sigma) }
             move(at: sigma, keeping: kept, adding: next * (1 - kept).squareRoot())
         }
         return x.value

@@ -82,7 +82,7 @@ package struct Pace: Sendable {
         let (distil, every, each) = (run.distil, run.evaluate.everyStudentUpdates, studentSeconds(run))
         let measurements = every > 0 ? Double(distil.studentUpdates / every) : 0
         let comparisons =
-            distil.keepsBest ? Double(BestStudent.comparisons * BestStudent.samplesForEachExample(of: run.kind)) : 0
+            run.keepsBestStudent ? Double(BestStudent.comparisons * BestStudent.samplesForEachExample(of: run.kind)) : 0
         let checkpoints = distil.checkpointEverySteps > 0 ? 1 + (distil.steps - 1) / distil.checkpointEverySteps : 1
         return shared(run.evaluate.inLoopImages, run) * (measurements * (each + judgement) + comparisons * each)
             + Double(1 + checkpoints) * sheetSeconds(each: each, batch: distil.batch / distil.microbatches)

@@ -35,13 +35,6 @@ extension RunConfiguration: RunnableConfiguration {
             !$0.evaluate.features.isEmpty && !$0.kind.hasClassifier
                 ? "only works on images with classes or without a condition; leave it out" : nil
         },
-        ConfigurationRelation(
-            "distil.regressionDistance", ["distil.regressionWeight", "data.source", "network.textChannels"]
-        ) {
-            $0.distil.regressionWeight > 0 && $0.distil.regressionDistance == .features
-                && !$0.kind.hasClassifier
-                ? "features needs the classifier, which only works on images with labels; use mse" : nil
-        },
     ]
 }
 

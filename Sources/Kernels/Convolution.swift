@@ -23,14 +23,13 @@ package final class Convolution {
     }
     private struct Cache: ~Copyable {
         var plans: [Key: Convolution] = [:]
-        var chosen: [Key: ConvolutionMethod] = [:]
     }
     private static let cache = Mutex(Cache())
 
     /// The primitives for `shape`, made at the first call.
     ///
     /// `image` is the type of the image, its gradient and the result's gradient. `result` is the type of the result, by
-    /// default the same. Without a `method`, it is the chosen or the usual one. Shapes that it does not support are direct.
+    /// default the same. Without a `method`, it is the usual one. Shapes that it does not support are direct.
     package static func plan(
         _ shape: ConvolutionShape, image: ElementType = .float32, result: ElementType? = nil,
         method: ConvolutionMethod? = nil
@@ -38,18 +37,9 @@ package final class Convolution {
         let key = Key(shape: shape, image: image, result: result ?? image, method: method)
         return cache.withLock { cache in
             if let plan = cache.plans[key] { return plan }
-            let plan = Convolution(key, method ?? cache.chosen[key] ?? ConvolutionMethod(usualFor: shape, image))
+            let plan = Convolution(key, method ?? ConvolutionMethod(usualFor: shape, image))
             cache.plans[key] = plan
             return plan
-        }
-    }
-
-    /// From now on, the whole process computes a shape by this method.
-    package static func choose(_ method: ConvolutionMethod, for shape: ConvolutionShape, _ type: ElementType) {
-        let key = Key(shape: shape, image: type, result: type)
-        cache.withLock { cache in
-            cache.chosen[key] = method
-            cache.plans[key] = nil
         }
     }
 

@@ -6,9 +6,8 @@ package enum Subnormals {
     /// The bit of MXCSR that makes such results 0.
     private static let flushToZero: UInt32 = 1 << 15
 
-    /// Runs `body`. If `flushes`, subnormal results are 0 meanwhile, on this thread and those of the ``ThreadPool``.
-    package static func flushed<Result>(if flushes: Bool, _ body: () throws -> Result) rethrows -> Result {
-        guard flushes else { return try body() }
+    /// Runs `body`. Subnormal results are 0 meanwhile, on this thread and those of the ``ThreadPool``.
+    package static func flushed<Result>(_ body: () throws -> Result) rethrows -> Result {
         setFlushing(true)
         defer { setFlushing(false) }
         return try body()

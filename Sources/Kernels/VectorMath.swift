@@ -133,24 +133,6 @@ package enum VectorMath {
         }
     }
 
-    /// Replaces the `products` x·y of a point x with others by 1 / |x - y|, at most 100. Returns the sums of the distances and of these
-    /// inverses. The `square` is |x|², and the `others` are the |y|².
-    package static func invertDistances(
-        _ products: UnsafeMutablePointer<Float>, square: Float, others: UnsafePointer<Float>, count: Int
-    ) -> SIMD2<Float> {
-        var (distances, inverses) = (Lanes.zero, Lanes.zero)
-        let (least, places) = (Lanes(repeating: 1e-4), Lanes(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15))
-        Chunk.forEach(count) { offset, lanes in
-            let squares = square + Chunk.load(others + offset, lanes) - 2 * Chunk.load(products + offset, lanes)
-            let distance = squareRoot(squares.ifBelow(least, least, otherwise: squares))
-            let (inverse, end) = (1 / distance, Lanes(repeating: Float(lanes)))
-            Chunk.store(inverse, products + offset, lanes)
-            distances += places.ifBelow(end, distance, otherwise: .zero)
-            inverses += places.ifBelow(end, inverse, otherwise: .zero)
-        }
-        return SIMD2(distances.sum(), inverses.sum())
-    }
-
     /// The sums of x - y, of its magnitude and of its square, in a fixed order. Without `y` it is 0.
     package static func sums(of x: UnsafePointer<Float>, minus y: UnsafePointer<Float>? = nil, count: Int) -> (
         values: Double, magnitudes: Double, squares: Double

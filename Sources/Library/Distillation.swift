@@ -50,7 +50,7 @@ public final class Distillation {
     }
 
     private let network: Network
-    private let configuration: DistillationConfiguration
+    private let configuration: DistillationConfiguration, seed: UInt64
     private let step: DistillationStep
     private let networks: DistillationStep.Networks
     private let studentOptimizer: NetworkOptimizer
@@ -67,7 +67,7 @@ public final class Distillation {
             throw .argument("this teacher makes latents: distil it with dmd2 run, which has the autoencoder")
         }
         network = teacher.network
-        configuration = try recipe.configuration(for: network)
+        (configuration, seed) = (try recipe.configuration(for: network), recipe.seed)
         step = DistillationStep(network.denoiser, configuration)
         networks = DistillationStep.Networks(
             teacher: teacher.weights, student: teacher.weights.copied(),
@@ -75,7 +75,6 @@ public final class Distillation {
         var constants = AdamWConfiguration()
         constants.beta1 = Float(configuration.beta1)
         constants.beta2 = Float(configuration.beta2)
-        constants.weightDecay = Float(configuration.weightDecay)
         constants.maxGradientNorm = Float(configuration.maxGradientNorm)
         studentOptimizer = NetworkOptimizer(networks.student, constants, keepsAverage: true)
         criticOptimizer = NetworkOptimizer(networks.critic, constants, keepsAverage: false)
@@ -99,12 +98,12 @@ public final class Distillation {
         guard firstImage >= 0 else { throw .argument("image \(firstImage) is not valid; images count from 0") }
         return try Threads.compute {
             let condition = step.denoiser.condition(
-                known, ofExamples: real, networks.teacher, seed: configuration.seed, step: index,
+                known, ofExamples: real, networks.teacher, seed: seed, step: index,
                 firstSample: firstImage)
             let draws = DistillationDraws(
                 configuration, schedule: step.denoiser.schedule, imageShape: real.shape,
                 classes: network.configuration.trainedLabelCount,
-                seed: configuration.seed, step: index, firstSample: firstImage, realExamples: real,
+                seed: seed, step: index, firstSample: firstImage, realExamples: real,
                 realCondition: condition, updatesStudent: updatesStudent)
             var studentGradient: Tensor?
             var matchingLoss: Float?
@@ -183,7 +182,6 @@ extension Distillation.Recipe {
         configuration.teacherGuidance = Double(teacherGuidance)
         configuration.ganWeight = .fixed(Double(discriminatorWeight))
         configuration.emaDecay = Double(averageDecay)
-        configuration.seed = seed
         return configuration
     }
 }

@@ -42,6 +42,16 @@ package struct FormatVersion: Equatable, Sendable, LosslessStringConvertible {
     /// Today's name of a key of any release, since a person's file does not say for which it was written.
     package static func name(ofKey key: String) -> String { Migration.all.reduce(key) { $1.renamedKeys[$0] ?? $0 } }
 
+    /// What to do instead of a key that is gone; nil for all others.
+    package static func cure(ofRemovedKey key: String) -> String? {
+        Migration.all.lazy.compactMap { $0.removedKeys[key] }.first
+    }
+
+    /// The values in YAML that replace those `given`.
+    package func replacements(in given: [String: String]) -> [String: String] {
+        steps.reduce([:]) { $0.merging($1.replacements(given)) { _, latest in latest } }
+    }
+
     /// The values in YAML that the keys have which are not `given`, where they differ from today's defaults.
     package func defaults(beside given: [String: String]) -> [String: String] {
         let all = steps.reduce([:]) { $0.merging($1.defaults(given)) { earliest, _ in earliest } }

@@ -7,6 +7,10 @@ struct Migration: Sendable {
     let version: Int
     /// Today's names of keys, by their names then.
     var renamedKeys: [String: String] = [:]
+    /// What to do instead of each key that is gone.
+    var removedKeys: [String: String] = [:]
+    /// The values in YAML that say today what the `given` keys said. They replace these.
+    var replacements: @Sendable (_ given: [String: String]) -> [String: String] = { _ in [:] }
     /// The values that omitted keys had, in YAML. `given` has the keys that are not omitted.
     var defaults: @Sendable (_ given: [String: String]) -> [String: String] = { _ in [:] }
     /// True for the keys of `run.yaml`, and the files of a run, that were not written yet.
@@ -27,12 +31,7 @@ extension Migration {
                 "teacher.shards": "teacher.microbatches", "classifier.shards": "classifier.microbatches",
                 "distil.shards": "distil.microbatches",
             ],
-            defaults: {
-                [
-                    "distil.criticKnowsCall": "false", "distil.earlierCallLevels": "all",
-                    "distil.pairHeunSteps": $0["evaluate.teacherHeunSteps"] ?? "18",
-                ]
-            }),
+            defaults: { ["distil.pairHeunSteps": $0["evaluate.teacherHeunSteps"] ?? "18"] }),
         // 07f00f7
         Migration(
             version: 2, defaults: { _ in ["distil.studentLearningRate": "4e-4", "distil.criticLearningRate": "8e-4"] }),
@@ -47,24 +46,54 @@ extension Migration {
         // 4662535
         Migration(
             version: 4,
-            defaults: { _ in
-                ["data.transform": "linear", "coordinator.setbacks": "0", "precision.flushesSubnormals": "false"]
-            },
+            defaults: { _ in ["data.transform": "linear", "coordinator.setbacks": "0"] },
             lacks: { ["network.json", "latents/source.json"].contains($0) },
             irreplaceableFiles: ["latents/transform.json"]),
         // 0e29875
         Migration(
-            version: 5, defaults: { _ in ["imitate.clipsSamples": "false"] },
+            version: 5,
             // Many keys were added in these releases. All have written this one after those that decide a sample.
             lacks: { !$0.hasSuffix(".json") && $0 != "evaluate.inLoopImages" }),
         // f0eca60
         Migration(
-            version: 6, defaults: { _ in ["data.fewestRows": "1"] },
+            version: 6, removedKeys: keysRemovedIn2, replacements: replacementsIn2,
+            defaults: { _ in ["data.fewestRows": "1", "distil.ganShare": "1"] },
             lacks: {
-                ["data.dateOrder", "data.keep", "data.fewestRows", "network.finisherUnit", "distil.detailShare"]
+                ["data.dateOrder", "data.keep", "data.fewestRows", "network.finisherUnit", "distil.discriminator"]
                     .contains($0)
             }),
     ]
+
+    private static let keysRemovedIn2 = [
+        "distil.observableShare": "use distil.discriminator data, distil.ganWeight auto, and this as distil.ganShare",
+        "distil.emaRamp": "distil.emaDecay 1 does that", "teacher.emaRamp": "teacher.emaHalfLifeImages 0 does that",
+        "distil.keepsBest": "evaluate.student best does that",
+        "distil.emaFurtherDecays": "name one decay in evaluate.student",
+        "distil.criticDecayFraction": "the critic follows distil.decayFraction",
+        "imitate.checkpointEverySteps": "the imitation follows distil.checkpointEverySteps",
+        "distil.seed": "use run.seed, and teacher.weights to keep the teacher",
+    ].merging(
+        ([
+            "coverageShare", "regressionDistance", "headResolutions", "criticLevels", "criticKnowsCall",
+            "earlierCallLevels", "studentInput", "keepsGuidance", "matchedGuidanceFraction",
+            "weightDecay", "criticPull",
+        ].map { "distil." + $0 }
+            + [
+                "imitate.clipsSamples", "teacher.correctorNoise", "teacher.maxGradientNorm", "teacher.weightDecay",
+                "precision.flushesSubnormals", "launch.measuresKernels",
+            ]).map { ($0, "leave it out") }, uniquingKeysWith: { step, _ in step })
+
+    @Sendable private static func replacementsIn2(_ given: [String: String]) -> [String: String] {
+        guard given["distil.discriminator"] == nil else { return [:] }
+        let isShort = given["distil.recipe"] == "short"
+        func ramps(_ stage: String) -> Bool { given[stage + ".emaRamp"].map { $0 == "true" } ?? isShort }
+        let share = given["distil.observableShare"].flatMap(Double.init) ?? (isShort ? 3 : 0)
+        var values = ["distil.discriminator": share > 0 ? "data" : "critic"]
+        if share > 0 { (values["distil.ganWeight"], values["distil.ganShare"]) = ("auto", String(share)) }
+        if ramps("teacher") { values["teacher.emaHalfLifeImages"] = "0" }
+        if ramps("distil") { values["distil.emaDecay"] = "1" }
+        return values
+    }
 
     private static func batchFiles(in folder: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []

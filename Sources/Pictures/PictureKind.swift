@@ -27,12 +27,11 @@ extension PictureKind {
             ? "the training of a teacher"
             : distil.usesGAN
                 ? "distil.ganWeight \(distil.ganWeight.yaml)"
-                : distil.studentInput == .noisedData
-                    ? "distil.studentInput noisedData" : distil.usesRealExamples ? "their observables" : nil
+                : configuration.usesRealExamples ? "their observables" : nil
         if let reason, !source.hasImages {
             throw DataMismatch(
                 found: "prompts without pictures", wanted: "pictures for \(reason)",
-                cure: "use captioned pictures, or set teacher.weights, distil.ganWeight 0 and no noisedData")
+                cure: "use captioned pictures, or set teacher.weights, distil.recipe plain and distil.ganWeight 0")
         }
         return source
     }

@@ -57,7 +57,7 @@ package struct Fingerprint: Sendable, Encodable {
         }
         if run.gainsFromFinisher {
             let neighbourhood = Neighbourhood(run.network.exampleShape)
-            let sizes = Neighbourhood.differences.suffix(2).compactMap { neighbourhood.usualSize(of: $0, in: sample) }
+            let sizes = neighbourhood.differences.suffix(2).compactMap { neighbourhood.usualSize(of: $0, in: sample) }
             roughness = sizes.min().map(Double.init)
         }
         // Latents do not exist before the run, and their pictures say nothing about them.

@@ -16,15 +16,12 @@ extension Regime {
             Rule(\.network.finisherUnit, "the usual size of the data's finest detail") {
                 $0.fingerprint.roughness?.readable()
             },
-            Rule(\.distil.detailShare, "the finisher needs a judge of fine detail") {
-                $0[\.network.finisherUnit] > 0 ? $0[\.distil.featureShare] : nil
-            },
-            Rule(\.distil.observableShare, "summary statistics, unless a discriminator reads the detail itself") {
-                $0[\.distil.detailShare] > 0
-                    ? 0 : max($0.draft.withPresets.distil.observableShare, 0.3 * $0[\.distil.featureShare]).readable()
-            },
-            Rule(\.distil.coverageShare, "a third of the observables' strength") {
-                ($0[\.distil.observableShare] / 3).readable()
+            Rule(
+                \.distil.ganShare,
+                "as strong as the features if a finisher can follow it, and otherwise a third of that"
+            ) {
+                let share = $0[\.distil.featureShare] * ($0[\.network.finisherUnit] > 0 ? 1 : 0.3)
+                return max($0.draft.withPresets.distil.ganShare, share).readable()
             },
             Rule(\.network.shades, "the pictures have a mask, and lack the shades next to it") {
                 $0.fingerprint.shades
@@ -58,7 +55,9 @@ extension Regime {
 
     /// They apply to any teacher, if the student reads the ResNet.
     static let rulesBesideResNet = [
-        Rule(\.distil.ganWeight, "the ResNet takes the discriminator's place") { $0.readsResNet ? 0 : nil },
+        Rule(\.distil.ganWeight, "the ResNet takes the place of the critic's discriminator") {
+            $0.readsResNet && $0[\.distil.discriminator] == .critic ? 0 : nil
+        },
         Rule(\.distil.matchedFraction, "the features of the ResNet lead") { $0.readsResNet ? 0.25 : nil },
         Rule(\.distil.beta1, "with a momentum, the student's brightness would swing") { $0.readsResNet ? 0 : nil },
         // The usual rate is low so that the critic can follow. The features need no critic.
@@ -75,7 +74,7 @@ extension RunConfiguration {
     /// Only a teacher that is yet to be trained can be given shades, a spectrum, a finisher or clusters.
     fileprivate var trainsTeacherForResNet: Bool { distil.readsResNet && !teacher.isGiven }
 
-    /// The discriminator of detail reads no conditions, and the detail of pictures says nothing about their latents.
+    /// It is not measured beside numbers as conditions, and the detail of pictures says nothing about their latents.
     var gainsFromFinisher: Bool {
         trainsTeacherForResNet && data.autoencoder.isEmpty && network.numberCount == 0 && network.canHaveFinisher
     }

@@ -29,22 +29,15 @@ extension Regime {
         Rule(\.distil.minIndex, "noise well below the standard deviation of the data") { $0.index(of: $0.lowestSigma) },
         Rule(\.distil.maxIndex, "noise well above their strongest pattern") { $0.index(of: $0.highestSigma) },
         Rule(\.distil.ganMaxIndex, "the discriminator sees up to an eighth of the strongest noise") {
-            $0.index(of: $0.highestSigma / 8) + 1
+            $0[\.distil.discriminator] == .critic ? $0.index(of: $0.highestSigma / 8) + 1 : nil
         },
         Rule(\.distil.studentSigmas, "enough noise to hide the strongest pattern of the data") {
             $0.studentSigmas(from: $0.hidingSigma)
         },
 
         Rule(\.evaluate.teacherGuidance, "the guidance that the student learns") { $0.draft.distil.teacherGuidance },
-        Rule(\.distil.keepsGuidance, "real data are not guided") { $0.leavesData },
-        Rule(\.distil.matchedGuidanceFraction, "matching would exaggerate the guidance that these data have") {
-            $0.draft.distil.teacherGuidance > 1 && $0.draft.data.fromTeacher && $0.hasOneCall ? 0.5 : nil
-        },
-        Rule(\.distil.keepsBest, "the student that is nearest to the data would be the least guided") {
-            $0.leavesData && !$0.givenKeys.contains("evaluate.student") ? false : nil
-        },
-        Rule(\.evaluate.student, "no best student is kept") {
-            $0.leavesData && !$0[\.distil.keepsBest] ? .average : nil
+        Rule(\.evaluate.student, "the student that is nearest to the data would be the least guided") {
+            $0.draft.distil.keepsGuidance ? .average : nil
         },
         Rule(\.teacher.learningRate, "lower for a large network") { $0.rate(\.teacher.learningRate).readable() },
         Rule(\.imitate.learningRate, "lower for a large network") { $0.rate(\.imitate.learningRate).readable() },
@@ -71,8 +64,6 @@ extension Choices {
     private static let leastDeviation = 0.01
 
     var dataDeviation: Double { max(Self.leastDeviation, fingerprint.spectrum.deviation).readable() }
-    /// True if guidance is to lead the student away from its data.
-    fileprivate var leavesData: Bool { draft.distil.teacherGuidance != 1 && !draft.data.fromTeacher }
     var hasBaseline: Bool { !self[\.network.baseline.channels].isEmpty }
     var hasOneCall: Bool { self[\.distil.studentSigmas].count == 1 }
 

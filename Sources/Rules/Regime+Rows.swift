@@ -32,9 +32,6 @@ extension Regime {
         Rule(\.distil.maxIndex, "noise a little above the widest spread given the conditions") {
             $0.index(of: $0.imitates ? $0.highestMatchedSigma : $0.highestSigma)
         },
-        Rule(\.distil.ganMaxIndex, "the discriminator sees up to a third of the strongest noise") {
-            $0.index(of: $0.highestMatchedSigma / 3) + 1
-        },
         Rule(\.distil.studentLearningRate, "steps in proportion to the narrowest spread given the conditions") {
             ($0.usualStudentRate * ($0.imitates ? rateAfterImitation * $0.narrowWidth / $0.deviation : 1)).readable()
         },

@@ -31,23 +31,6 @@ extension Regime {
         (small + (large - small) * share(of: waves)).readable()
     }
 
-    /// Moves a key from its preset towards `large`.
-    private static func withWaves(
-        _ key: any WritableKeyPath<RunConfiguration, Double> & Sendable, _ reason: String,
-        large: @escaping @Sendable (Choices) -> Double
-    ) -> Rule {
-        Rule(key, reason) {
-            $0.waves.isEmpty ? nil : between(small: $0.draft.withPresets[keyPath: key], large: large($0), $0.waves)
-        }
-    }
-
-    /// Observables take the grain of a large teacher's student for detail. They also describe entries by their places, and a padded
-    /// set is stored in an order that a network for sets cannot draw.
-    private static func shareOfObservables(_ key: KeyPath<RunConfiguration, Double>, _ choices: Choices) -> Double {
-        let usual = choices.draft.withPresets[keyPath: key]
-        return choices.draft.data.mask.isEmpty ? between(small: usual, large: 0, choices.waves) : 0
-    }
-
     /// Somebody else's network sees data that are not whitened. Matching is then slow to find their fine structure, so a student of
     /// one call learns that by imitation.
     ///
@@ -102,9 +85,7 @@ extension Regime {
                 : $0.studentSigmas(from: first)
         },
         Rule(\.distil.trainedCalls, "if each call sharpened its picture, the last would exaggerate") {
-            guard $0.readsResNet, !$0.waves.isEmpty, $0.draft.distil.studentInput == .backwardSimulation else {
-                return nil
-            }
+            guard $0.readsResNet, !$0.waves.isEmpty else { return nil }
             guard $0.givenKeys.contains("distil.studentSigmas") else { return $0.calls > 2 ? .last : nil }
             let sigmas = $0.draft.distil.studentSigmas
             return sigmas.count > 2 && sigmas[sigmas.count - 1] >= leastTrainedNoise * $0.deviation ? .last : nil
@@ -124,17 +105,19 @@ extension Regime {
             $0.hasOneCall ? Int(between(small: 6, large: 4, $0.waves).rounded()) : nil
         },
 
-        Rule(\.distil.observableShare, "summary statistics mislead beside a mask, guidance or a large teacher") {
-            $0[\.distil.keepsGuidance] ? 0 : shareOfObservables(\.distil.observableShare, $0)
-        },
-        Rule(\.distil.coverageShare, "summary statistics mislead beside a mask or a large teacher") {
-            shareOfObservables(\.distil.coverageShare, $0)
+        // Observables take the grain of a large teacher's student for detail. They also describe entries by their places, and a padded
+        // set is stored in an order that a network for sets cannot draw.
+        Rule(\.distil.discriminator, "the data themselves mislead beside a mask, guidance or a large teacher") {
+            $0.draft.distil.keepsGuidance || !$0.draft.data.mask.isEmpty || !$0.waves.isEmpty ? .critic : nil
         },
         // With several calls, matching soon reaches the teacher.
-        withWaves(\.distil.ganShare, "the teacher leads with one call, the discriminator with more") {
-            $0.hasOneCall ? 0.3 : 1.5
+        Rule(\.distil.ganShare, "a large teacher leads with one call, the critic's discriminator with more") {
+            guard $0[\.distil.discriminator] == .critic else { return nil }
+            return between(small: 1, large: $0.hasOneCall ? 0.3 : 1.5, $0.waves)
         },
-        withWaves(\.distil.levelShift, "low noise levels matter most for detail") { _ in 0.6 },
+        Rule(\.distil.levelShift, "low noise levels matter most for detail") {
+            $0.waves.isEmpty ? nil : between(small: 1, large: 0.6, $0.waves)
+        },
     ]) {
         $0.cheapCallOperations = 5e6
         $0.imitationShare = {

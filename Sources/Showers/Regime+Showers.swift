@@ -12,7 +12,7 @@ import Foundation
 
 extension Regime {
     /// The cells of a shower are nearly independent once the layers are known. What is left shows only at noise levels near their
-    /// deviation, and is too little for the critic's own head. The discriminator of layers leads, and matching keeps the rest in place.
+    /// deviation, and is too little for the critic.  The discriminator of layers leads, and matching keeps the rest in place.
     static let showers = general.with([
         Rule(\.teacher.logSigmaMean, -0.6, nearCells),
         Rule(\.teacher.logSigmaDeviation, 1, nearCells),
@@ -20,10 +20,8 @@ extension Regime {
         Rule(\.distil.maxIndex, 475, nearCells),
         Rule(\.distil.studentSigmas, "enough noise to hide the cells") { $0.studentSigmas(from: 2.5) },
 
-        Rule(\.distil.ganWeight, 0, layersLead),
         Rule(\.distil.criticGanWeight, 1, layersLead),
-        Rule(\.distil.observableShare, 18, layersLead),
-        Rule(\.distil.coverageShare, 0, layersLead),
+        Rule(\.distil.ganShare, 18, layersLead),
         Rule(\.distil.matchedFraction, 0.25, layersLead),
     ]) {
         $0.network = (.rings, rings)

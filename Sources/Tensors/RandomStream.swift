@@ -22,7 +22,7 @@ package enum RandomPurpose: UInt32, Sendable, CaseIterable {
     case featureView
     case samplerNoise
     case calibrationNoise
-    case detailPart, detailNoise
+    case viewPart, viewNoise
 }
 
 /// Random numbers as a function of the run's seed, a purpose, a step, a global sample index and a draw. They do not

@@ -61,7 +61,7 @@ package struct SamplerChoice {
             let areFinite = rows.elements.allSatisfy(\.isFinite)
             return (0..<Self.groups).map {
                 areFinite
-                    ? Double(energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: target).loss) : .infinity
+                    ? energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: target) : .infinity
             }
         }
         return candidates[Self.nearest(distances)]

@@ -198,13 +198,12 @@ package enum Sizes {
         }
         if !isGiven("evaluate.inLoopImages") { run.evaluate.inLoopImages = min(1000, run.evaluate.images / 2) }
         typealias Count = WritableKeyPath<RunConfiguration, Int>
-        let intervals: [RunStage: Count] = [
-            .teacher: \.teacher.checkpointEverySteps, .imitate: \.imitate.checkpointEverySteps,
-            .distil: \.distil.checkpointEverySteps,
+        let intervals: [(stages: [RunStage], key: Count)] = [
+            ([.teacher], \.teacher.checkpointEverySteps), ([.distil, .imitate], \.distil.checkpointEverySteps),
         ]
-        for (stage, interval) in intervals where !isGiven("\(stage.rawValue).checkpointEverySteps") {
+        for (stages, interval) in intervals where !isGiven("\(stages[0].rawValue).checkpointEverySteps") {
             // An imitation's first steps are its dearest, so no interval takes longer than this one.
-            let seconds = { [run] in pace.seconds(of: stage, steps: $0, run) }
+            let seconds = { [run] count in stages.map { pace.seconds(of: $0, steps: count, run) }.max() ?? 0 }
             guard seconds(1) > 0 else { continue }
             run[keyPath: interval] = steps(in: min(600, max(20, budget.seconds / 20)), taking: seconds)
         }

@@ -75,7 +75,6 @@ struct WorkerCommand: ParsableCommand {
         NetworkDevice.endProcess = fail
         do {
             let cuts = try BatchCuts(&configuration, communicator)
-            try KernelChoices.apply(configuration, communicator, control)
             let ending = try makeWorker(configuration, cuts, communicator, control, isQuiet: lent?.rank ?? 0 > 0).run()
             try communicator.finish()
             // A coordinator asked for the stop itself. It would take any exit code but 0 for a failure.

@@ -17,7 +17,7 @@ struct DMD2: AsyncParsableCommand {
         version: "dmd2 \(Version.current)",
         subcommands: [
             RunCommand.self, ExampleCommand.self, ConfigCommand.self, ForwardedCommand<Doctor>.self,
-            ForwardedCommand<Plan>.self, ForwardedCommand<Calibrate>.self, StatusCommand.self,
+            ForwardedCommand<Plan>.self, StatusCommand.self,
             SetCommand.self, CheckpointCommand.self, StopCommand.self, EventsCommand.self, ExplainCommand.self,
             ForwardedCommand<Sample>.self, ForwardedCommand<Serve>.self, DataCommand.self, KeysCommand.self,
             ForwardedCommand<Bench>.self,

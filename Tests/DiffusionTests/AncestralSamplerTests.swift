@@ -6,8 +6,8 @@ import Testing
 struct AncestralSamplerTests {
     private let backbone = GaussianBackbone(mean: 0.3, variance: 0.25)
 
-    private func samples(_ range: Range<Int>, correctorNoise: Float?) -> [Float] {
-        let sampler = AncestralSampler(steps: 300, logSigma: (-1, 1.2), correctorNoise: correctorNoise)
+    private func samples(_ range: Range<Int>, corrects: Bool) -> [Float] {
+        let sampler = AncestralSampler(steps: 300, logSigma: (-1, 1.2), corrects: corrects)
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(
             Shape(range.count, 1, 1, 1), step: 0, firstSample: range.lowerBound)
         backbone.calls.withLock { $0 = 0 }
@@ -18,17 +18,17 @@ struct AncestralSamplerTests {
         return made.elements
     }
 
-    @Test("Normal data come back, and less noise in the corrector narrows them", arguments: [nil, 1, 0.5] as [Float?])
-    func moments(correctorNoise: Float?) {
-        let x = samples(0..<2000, correctorNoise: correctorNoise)
+    @Test("Normal data come back, with a corrector too", arguments: [false, true])
+    func moments(corrects: Bool) {
+        let x = samples(0..<2000, corrects: corrects)
         let mean = x.reduce(0, +) / 2000
         let variance = x.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / 2000
         // Four standard errors.
-        #expect(abs(mean - 0.3) < 0.045 && (correctorNoise == 0.5 ? variance < 0.17 : abs(variance - 0.25) < 0.032))
+        #expect(abs(mean - 0.3) < 0.045 && abs(variance - 0.25) < 0.032)
     }
 
     @Test("A sample does not depend on its batch")
     func batches() {
-        #expect(Array(samples(0..<5, correctorNoise: 1)[3...]) == samples(3..<5, correctorNoise: 1))
+        #expect(Array(samples(0..<5, corrects: true)[3...]) == samples(3..<5, corrects: true))
     }
 }

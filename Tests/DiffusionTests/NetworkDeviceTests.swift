@@ -87,7 +87,7 @@ struct NetworkDeviceTests {
         weights.device = device
         var settings = AdamWConfiguration()
         settings.matrices = matrices
-        let optimizer = NetworkOptimizer(weights, settings, keepsAverage: true, furtherDecays: [0.5])
+        let optimizer = NetworkOptimizer(weights, settings, keepsAverage: true, furtherDecay: 0.5)
         let gradient = ParameterValues(Tensor(uninitialized: weights.values.shape))
         for step in 0..<3 {
             func accumulate(_ gradient: Tensor) {
@@ -107,7 +107,7 @@ struct NetworkDeviceTests {
         }
         return [
             ("weights", weights.values), ("average", optimizer.average?.onHost ?? weights.values),
-            ("further average", optimizer.furtherAverages[0].values.onHost),
+            ("further average", optimizer.furtherAverage?.values.onHost ?? weights.values),
             ("first moment", optimizer.firstMoment.onHost),
             ("second moment", optimizer.secondMoment.onHost),
         ]

@@ -185,7 +185,7 @@ struct ExtensionTests {
         #expect {
             _ = try configuration("network.type=formula")
         } throws: {
-            "\($0)".contains("the network has no feature that a discriminator can read; use distil.ganWeight 0")
+            "\($0)".contains("the network has no feature that a discriminator can read; use distil.discriminator data")
         }
     }
 

@@ -42,28 +42,5 @@ extension ProgramTests {
                 line?.contains("100 is outside these levels – choose distil.studentSigmas") == true, "\(outcome.output)"
             )
         }
-
-        @Test("Calibration reports its progress and both ratios, and does not change the run")
-        func calibrate() async throws {
-            let sandbox = try Sandbox()
-            let settings = ["--set", "teacher.steps=8", "--set", "distil.ratio=2"]
-            let trained = try await sandbox.run(
-                "dmd2", ["run", sandbox.configuration, "--until", "teacher"] + settings)
-            #expect(trained.exitCode == 0, "\(trained.errors)")
-            let before = try sandbox.contents()
-            let calibrate = ["calibrate", sandbox.configuration, "--updates", "2", "--fraction", "0.3"] + settings
-            let text = try await sandbox.run("dmd2", calibrate)
-            #expect(text.exitCode == 0, "\(text)")
-            #expect(text.errors.hasPrefix("[1/4] calibrate, ganWeight 0.04, step 1/7"), "\(text.errors)")
-            #expect(text.output.hasPrefix("proposed    distil.ganWeight "), "\(text.output)")
-            #expect(text.output.contains("\nconfigured  distil.ganWeight 0.04: GAN/DM gradient "), "\(text.output)")
-
-            let json = try await sandbox.run("dmd2", calibrate + ["--json"])
-            let object = try JSONSerialization.jsonObject(with: Data(json.output.utf8))
-            let result = try #require(object as? [String: Any])
-            #expect(result["fraction"] as? Double == 0.3 && result["configured_gan_weight"] as? Double == 0.04)
-            #expect(result["gan_weight"] is Double && result["gradient_ratio"] is Double)
-            #expect(try sandbox.contents() == before)
-        }
     }
 }

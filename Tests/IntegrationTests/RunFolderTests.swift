@@ -104,10 +104,10 @@ extension ProgramTests {
             let journal = try LiveRun(folder: sandbox.runFolder).journal()
             #expect(try journal.completedSteps(stage: "distil") == 30)
 
-            let bound = try await run("distil.beta2=0.5")
+            let bound = try await run("distil.beta1=0.5")
             #expect(bound.exitCode == DMDCoordination.ExitStatus.runFolderUnusable.rawValue)
             #expect(
-                bound.errors.contains("distil.beta2: 0.5 now") && bound.errors.contains("--role teacher"), "\(bound)")
+                bound.errors.contains("distil.beta1: 0.5 now") && bound.errors.contains("--role teacher"), "\(bound)")
             let shorter = try await run("distil.studentUpdates=5")
             #expect(shorter.exitCode == 0 && shorter.errors.contains("has done 15, and keeps them"), "\(shorter)")
         }

@@ -263,9 +263,10 @@ extension ProgramTests {
             let error =
                 try distance(to: sandbox.path("student.safetensors"))
                 / distance(to: run.path("exports/student.safetensors"))
-            // The regression loss draws other pairs than the release stored, so its student only comes nearer.
-            let regresses = try !String(contentsOfFile: settings, encoding: .utf8).contains("regressionWeight: 0.0 ")
-            #expect(error < (regresses ? 0.8 : 2e-4))
+            // Today's pairs and discriminator differ from those of the release, so their students only come nearer.
+            let recorded = try String(contentsOfFile: run.path("run/run.yaml"), encoding: .utf8)
+            let differs = !recorded.contains("regressionWeight: 0.0 ") || recorded.contains(/observableShare: [1-9]/)
+            #expect(error < (differs ? 0.8 : 2e-4))
         }
 
         /// The steps of the distillation that the first launch completed, and no later one again. Nil without a journal.

@@ -35,7 +35,7 @@ extension ProgramTests {
                 let arguments = Self.run(
                     kind, "run.folder=run\(ranks)", "launch.ranks=\(ranks)", "distil.ganWeight=0.01",
                     "distil.levelShift=2",
-                    "distil.criticPull=0.1", "distil.loraRank=\(kind == "sd3" ? 2 : 0)")
+                    "distil.loraRank=\(kind == "sd3" ? 2 : 0)")
                 let outcome = try await sandbox.run(
                     "dmd2", arguments + ["--until", "distil", "--print-weights-hash"],
                     environment: ranks == 4 ? [Failpoint.variable: "die:shard:4"] : [:])

@@ -36,29 +36,6 @@ extension ProgramTests {
             #expect(outcome.weights == reference)
         }
 
-        @Test("Kernels that were chosen by measurement belong to the run: any number of ranks computes with them")
-        func measuredKernels() async throws {
-            func arguments(_ sandbox: Sandbox) -> [String] {
-                Self.arguments + ["--set", "launch.measuresKernels=true", "--set", "run.folder=\(sandbox.runFolder)"]
-            }
-            let (first, second) = (try Sandbox(), try Sandbox())
-            let measured = try await first.runWorkers(ranks: 2, arguments(first))
-            let choices = try String(contentsOfFile: "\(first.runFolder)/kernels.json", encoding: .utf8)
-            #expect(measured.exitCode == 0 && choices.contains("leanWinograd"), "\(measured.errors)")
-            // These methods are not the usual ones for so small a network.
-            let lean = choices.replacing(/"method" : "\w+"/, with: #""method" : "leanWinograd""#)
-            var weights: [[String]] = []
-            for (sandbox, ranks) in [(first, 1), (second, 3)] {
-                try? FileManager.default.removeItem(atPath: sandbox.runFolder)
-                try FileManager.default.createDirectory(atPath: sandbox.runFolder, withIntermediateDirectories: true)
-                _ = try RunLock(path: RunFolderLayout(sandbox.runFolder).lock)
-                try lean.write(toFile: "\(sandbox.runFolder)/kernels.json", atomically: true, encoding: .utf8)
-                weights.append(try await sandbox.runWorkers(ranks: ranks, arguments(sandbox)).weights)
-            }
-            #expect(weights[0].count == 2 && weights[1] == weights[0])
-            #expect(try weights[0] != (await Self.undisturbed.value))
-        }
-
         @Test("A run goes on to its end even if nobody reads its output any more")
         func closedPipe() async throws {
             let sandbox = try Sandbox()
@@ -161,7 +138,7 @@ extension ProgramTests {
                 [],
                 [
                     "network.type=grid", "network.attentionResolutions=[]", "network.patch=[2, 2]",
-                    "network.spectrum=[[1, 0.3]]", "network.finisherUnit=0.05", "distil.detailShare=10",
+                    "network.spectrum=[[1, 0.3]]", "network.finisherUnit=0.05", "distil.discriminator=data",
                 ],
             ] as [[String]])
         func killedRankWithFeatures(network: [String]) async throws {
@@ -199,7 +176,7 @@ extension ProgramTests {
                     "run.folder=\(sandbox.folder)/\(ranks)", "launch.ranks=\(ranks)",
                     "launch.device=\(InstalledPlugin.cpu.path)", "network.channels=32", "network.blocks=1",
                     "teacher.microbatches=4", "distil.microbatches=4", "distil.checkpointEverySteps=5",
-                    "distil.observableShare=1", "distil.criticGanWeight=0.1",
+                    "distil.discriminator=data", "distil.ganWeight=auto", "distil.criticGanWeight=0.1",
                 ]
                 return try sandbox.start(
                     "dmd2", ["run", "mixture2d"] + Self.arguments + settings.flatMap { ["--set", $0] })

@@ -56,8 +56,8 @@ import Testing
                 Elementwise.scale([Float](repeating: 1e-30, count: count), by: 1e-10, into: &results, count: count)
                 return results.count(where: \.isSubnormal)
             }
-            #expect(Subnormals.flushed(if: true, subnormalCount) == 0)
-            #expect(Subnormals.flushed(if: false, subnormalCount) == count)
+            #expect(Subnormals.flushed(subnormalCount) == 0)
+            #expect(subnormalCount() == count)
         }
     }
 

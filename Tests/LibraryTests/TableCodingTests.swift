@@ -1,3 +1,4 @@
+import DMDDiffusion
 import DMDFiles
 import DMDLibrary
 import DMDTensors
@@ -105,6 +106,27 @@ struct TableCodingTests {
     /// Networks round differently in each program, which can move a number across a step of its curve.
     private func differingShare(_ a: [[Double]], _ b: [[Double]]) -> Double {
         Double(zip(a.joined(), b.joined()).count { $0 != $1 && !($0.isNaN && $1.isNaN) }) / Double(b.joined().count)
+    }
+
+    @Test("The discriminator reads the values of a row's numbers, with a slope that leads to larger ones")
+    func observed() throws {
+        // The second column is the square of the first, which their ranks would hide.
+        let rows = (1...2000).map { (number: Int) -> ArrayTransform.Row in
+            let side = Double(number) / 7
+            return ([side, side * side, Double(number % 2)], [])
+        }
+        let fields = ArrayTransform.Fields(
+            values: [Field(name: "side"), Field(name: "area"), Field(name: "kind", words: ["a", "b"])], conditions: [])
+        let transform = try ArrayTransform(.table, sizes: [3], fields: fields, sample: rows, whitening: 0.5)
+        let (decoding, encoded) = (
+            try #require(transform.decoding(sigmaData: 0.5)), try transform.encoded(rows, sigmaData: 0.5)
+        )
+        let sides = [400, 800, 1600].map { decoding(encoded[$0]).values[0] }
+        #expect(abs((sides[2] - sides[1]) / (sides[1] - sides[0]) - 2) < 0.02, "\(sides)")
+        let slope = decoding(encoded[800]).gradient([1, 0])
+        let step = 0.1 / slope.reduce(0) { $0 + $1 * $1 }
+        let moved = decoding(zip(encoded[800], slope).map { $0 + step * $1 }).values[0]
+        #expect(abs(moved - sides[1] - 0.1) < 0.02 && slope[2...] == [0, 0], "\(moved), \(slope)")
     }
 
     @Test("Rows come back with their gaps, and the notes name what always holds")

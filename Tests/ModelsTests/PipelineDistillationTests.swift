@@ -27,7 +27,7 @@ import Testing
                 Preconditioning(
                     prediction: fixture.model.scheduler.prediction, schedule: .stableDiffusion, sigmaData: 1),
                 imageShape: (side, side, fixture.model.unet.latentChannels))
-            let critic = CriticNetwork(denoiser, headGroups: try #require(options.head_groups))
+            let critic = CriticNetwork(denoiser, headGroups: options.head_groups)
             step = DistillationStep(
                 critic, studentSigmas: denoiser.schedule.sigmas(options.steps.map { Int($0) }),
                 teacherGuidance: options.guidance,

@@ -43,17 +43,14 @@ package struct TinyRun {
         self.configuration = configuration
     }
 
-    /// Everything that is off by default: three calls, regression on features, a head on each level, and eight microbatches, so
+    /// Everything that is off by default: three calls, regression, a second average, and eight microbatches, so
     /// that four ranks accumulate two each.
     package static func allOptions(_ configuration: inout RunConfiguration) {
         configuration.distil.studentUpdates = 3
         configuration.distil.studentSigmas = [2.5, 0.9, 0.3]
         configuration.distil.regressionWeight = 0.5
-        configuration.distil.regressionDistance = .features
         (configuration.distil.pairs, configuration.distil.pairHeunSteps) = (30, 2)
-        configuration.distil.headResolutions = [8, 4]
         configuration.distil.ganMaxIndex = 700
-        configuration.distil.emaFurtherDecays = [0.5, 0.9]
         configuration.evaluate.student = .furtherAverage(decay: 0.9)
         (configuration.distil.batch, configuration.distil.microbatches) = (16, 8)
     }

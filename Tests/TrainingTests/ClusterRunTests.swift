@@ -34,23 +34,23 @@ struct ClusterRunTests {
                 classifier: {steps: 1, batch: 16, microbatches: 4}
                 imitate: {steps: 2}
                 distil: {recipe: short, studentUpdates: 4, batch: 16, microbatches: 4, studentSigmas: [8], featureShare: 10,
-                  featureExamples: 32, decayFraction: 0, criticDecayFraction: 0, keepsBest: false}
+                  featureExamples: 32, decayFraction: 0 }
                 evaluate: {student: average}
                 launch: {ranks: 1}
                 """, fileName: "kinds.yaml", overrides: overrides)
     }
 
-    // The penalty of the discriminator of detail falls over the stage's length, so that length must stay.
+    // The penalty of the discriminator falls over the stage's length, so that length must stay.
     @Test(
         "The weights are equal at 1, 2 and 4 ranks, and if the run goes on from a checkpoint",
-        arguments: [(0, [1, 4]), (10, [4])])
-    func equalBits(detailShare: Int, lengths: [Int]) throws {
+        arguments: [("0", [1, 4]), ("auto", [4])])
+    func equalBits(ganWeight: String, lengths: [Int]) throws {
         let hashes = try [(ranks: 1, stops: [4]), (2, lengths), (4, [4])].map { ranks, stops in
             try withExtendedLifetime(TemporaryRun()) { run in
                 try stops.flatMap {
                     let overrides = [
                         "distil.studentUpdates=\($0)", "network.spectrum=[[1, 0.1]]", "network.finisherUnit=0.01",
-                        "distil.detailShare=\(detailShare)",
+                        "distil.ganWeight=\(ganWeight)",
                     ]
                     return try runAllStages(pictures(run, overrides), ranks: ranks, upTo: .distil)
                 }.last

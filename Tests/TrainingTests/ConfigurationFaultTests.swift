@@ -112,13 +112,10 @@ struct ConfigurationFaultTests {
             ("distil: {regressionWeight: -0.5}", "distil.regressionWeight: -0.5 is negative"),
             ("distil: {pairs: -1}", "distil.pairs: -1 is less than 0"),
             ("distil: {ganMaxIndex: 0}", "distil.ganMaxIndex: 0 is outside 1 to 1000"),
-            ("distil: {headResolutions: [0]}", "distil.headResolutions: 0 is less than 1"),
-            ("distil: {emaDecay: 1}", "distil.emaDecay: 1.0 is not from 0 to less than 1"),
+            ("distil: {emaDecay: 2}", "distil.emaDecay: 2.0 is outside"),
             ("distil: {teacherGuidance: -1}", "distil.teacherGuidance: -1.0 is negative"),
             ("evaluate: {teacherGuidance: -1}", "evaluate.teacherGuidance: -1.0 is negative"),
             ("teacher: {labelDropout: 1}", "teacher.labelDropout: 1.0 is not from 0 to less than 1"),
-            ("distil: {emaFurtherDecays: [0.9, 1]}", "distil.emaFurtherDecays: 1.0 is not from 0 to less than 1"),
-            ("distil: {emaFurtherDecays: [0.9, 0.9]}", "distil.emaFurtherDecays: 0.9 is given twice"),
             ("distil: {ratio: -1}", "distil.ratio: -1 is outside 1 to 1000000"),
             ("distil: {criticWarmupUpdates: -1}", "distil.criticWarmupUpdates: -1 is less than 0"),
             ("distil: {maxIndex: 1000}", "distil.maxIndex: 1000 is outside 0 to 999"),
@@ -154,9 +151,7 @@ struct ConfigurationFaultTests {
             ("teacher: {learningRate: .inf}", "\".inf\" is not a number"),
             ("teacher: {learningRate: nan}", "\"nan\" is not a number"),
             ("distil: {studentSigmas: high}", "\"high\" is not a list of numbers; use [2.5]"),
-            ("distil: {regressionDistance: lpips}", "\"lpips\" is not mse or features"),
             ("evaluate: {student: last}", "\"last\" is not average, best, raw or a decay; use average"),
-            ("distil: {studentInput: real}", "\"real\" is not backwardSimulation or noisedData"),
             ("network: {channelMultipliers: }", "nothing is not a list of whole numbers; use [1, 4]"),
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
             (
@@ -226,11 +221,8 @@ struct ConfigurationFaultTests {
                 "distil: {ratio: auto, matchingWeight: 0}",
                 "distil.ratio: auto needs the matching loss, but distil.matchingWeight is 0; use a number"
             ),
+            ("distil: {emaRamp: true}", "distil.emaRamp: is gone since 2.0.0; distil.emaDecay 1 does that"),
             ("distil: {minIndex: 900}", "distil.minIndex: 900 is greater than distil.maxIndex (800)"),
-            (
-                "distil: {studentInput: noisedData}",
-                "distil.studentInput: noisedData only changes calls after the first, but distil.studentSigmas has one"
-            ),
             (
                 "distil: {matchingWeight: 0, ganWeight: 0}",
                 "distil.matchingWeight: 0 needs a GAN, but distil.ganWeight is 0 too"
@@ -239,19 +231,6 @@ struct ConfigurationFaultTests {
             (
                 "distil: {regressionWeight: 0.25, pairs: 0}",
                 "distil.pairs: 0, but distil.regressionWeight is 0.25; regression needs pairs"
-            ),
-            (
-                "distil: {emaFurtherDecays: [0.9]}\nevaluate: {student: 0.95}",
-                "evaluate.student: 0.95 is not in distil.emaFurtherDecays ([0.9]); add it there"
-            ),
-            (
-                "distil: {headResolutions: [8, 16]}",
-                "distil.headResolutions: no level has resolution 16; the network has [8, 4]"
-            ),
-            ("distil: {headResolutions: [4, 4]}", "distil.headResolutions: 4 is given twice"),
-            (
-                "distil: {headResolutions: [8, 4], headGroups: 32}",
-                "distil.headResolutions: the level of 8 has 16 channels, which a head cannot split"
             ),
             ("network: {attentionResolutions: [16]}", "no level has resolution 16; the network has [8, 4]"),
             (

@@ -62,7 +62,7 @@ struct ConfigurationTests {
 
     @Test("No-break spaces from a web page count as spaces")
     func noBreakSpaces() throws {
-        #expect(try parse("distil:\n\u{A0} ratio:\u{A0}4\n  seed: 3") == parse("distil: {ratio: 4, seed: 3}"))
+        #expect(try parse("distil:\n\u{A0} ratio:\u{A0}4\n  minIndex: 3") == parse("distil: {ratio: 4, minIndex: 3}"))
     }
 
     @Test("A section without keys has no effect")

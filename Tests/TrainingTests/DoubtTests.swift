@@ -16,8 +16,8 @@ struct DoubtTests {
                 "after 500 steps, the teacher's moving average is 25% untrained weights",
                 "after 80 updates, the student's moving average is 20% undistilled weights",
             ])
-        #expect(zip(configuration.doubts, ["to 3200 or", "to 0.91"]).allSatisfy { $0.advice.contains($1) })
-        (configuration.teacher.emaHalfLifeImages, configuration.distil.emaDecay) = (3200, 0.912)
+        #expect(zip(configuration.doubts, ["Images to 0", "emaDecay to 1"]).allSatisfy { $0.advice.contains($1) })
+        (configuration.teacher.emaHalfLifeImages, configuration.distil.emaDecay) = (0, 1)
         #expect(configuration.doubts.isEmpty)
         (configuration.distil.emaDecay, configuration.evaluate.student) = (0.98, .raw)
         #expect(configuration.doubts.isEmpty)

@@ -26,8 +26,8 @@ struct ExportTests {
         init() throws {
             var configuration = TinyRun(folder: run.folder).configuration
             configuration.run.stopAfter = 100
-            configuration.distil.emaFurtherDecays = [0.5]
             self.configuration = configuration
+            configuration.evaluate.student = .furtherAverage(decay: 0.5)
             lines = try ExportTests.lines(of: configuration)
         }
     }
@@ -162,7 +162,7 @@ struct ExportTests {
 
         var given = configuration
         given.run.folder = temporary.folder + "/run"
-        given.teacher.weights = path
+        (given.teacher.weights, given.evaluate.student) = (path, .furtherAverage(decay: 0.5))
         let bound = try given.bindingTeacherFile()
         #expect(bound.teacher.weightsSHA256.count == 64)
         #expect(try Self.lines(of: bound) == Self.trained.get().lines.filter { $0.hasPrefix("weights distil") })

@@ -22,7 +22,7 @@ struct FeatureRunTests {
             ($0.distil.featureShare, $0.distil.featureExamples, $0.distil.studentSigmas) = (3, 10, [2.5, 0.5])
             ($0.distil.studentUpdates, $0.distil.ratio, $0.distil.criticWarmupUpdates) = (updates, 1, 1)
             ($0.distil.batch, $0.distil.microbatches) = (10, 5)
-            ($0.distil.decayFraction, $0.distil.criticDecayFraction) = (0, 0)
+            $0.distil.decayFraction = 0
         }.configuration
     }
 
@@ -74,7 +74,7 @@ struct FeatureRunTests {
                 network: {type: mlp, channels: 32, channelMultipliers: [1], channelMultiplierEmbedding: 1, attentionResolutions: []}
                 teacher: {steps: 1, batch: 128, microbatches: 1}
                 distil: {recipe: short, studentUpdates: 200, batch: 512, microbatches: 1, studentSigmas: [1.2], studentLearningRate: 4e-3,
-                  matchingWeight: 0, ganWeight: 0, observableShare: 0, coverageShare: 0, featureShare: 1, features: \(run.folder)/own.onnx}
+                  matchingWeight: 0, ganWeight: 0,  featureShare: 1, features: \(run.folder)/own.onnx}
                 launch: {ranks: 1}
                 evaluate: {inLoopImages: 100, batch: 100}
                 """, fileName: "events.yaml", overrides: overrides)

@@ -15,7 +15,7 @@ struct MigrationTests {
 
     /// The keys that each version did not record.
     private static let unrecorded = [
-        1: ["defaults", "criticKnowsCall", "earlierCallLevels", "pairHeunSteps"], 2: ["defaults", "examples"],
+        1: ["defaults", "pairHeunSteps"], 2: ["defaults", "examples"],
         3: ["examples"], 4: [], 5: [],
     ]
 
@@ -26,7 +26,9 @@ struct MigrationTests {
             !names.contains { line.hasPrefix("  \($0): ") }
         }
         try FileManager.default.createDirectory(atPath: run.folder, withIntermediateDirectories: true)
-        try Data(lines.joined(separator: "\n").utf8).write(to: URL(filePath: run.layout.configuration))
+        let text = lines.joined(separator: "\n")
+            .replacing("\ndistil:\n", with: "\ndistil:\n" + (version > 1 ? "  criticKnowsCall: true\n" : ""))
+        try Data(text.utf8).write(to: URL(filePath: run.layout.configuration))
     }
 
     @Test("run.yaml tells which version began the run, and keys that it lacks have the values of that version")
@@ -35,10 +37,7 @@ struct MigrationTests {
         settings.evaluate.teacherHeunSteps = 7
         try record(version: 1, settings)
         let first = try RunConfiguration.load(path: run.layout.configuration)
-        #expect(
-            first.run.defaults == FormatVersion("1") && !first.distil.criticKnowsCall
-                && first.distil.earlierCallLevels == .all)
-        #expect(first.distil.pairHeunSteps == 7)
+        #expect(first.run.defaults == FormatVersion("1") && first.distil.pairHeunSteps == 7)
         // Continued, it is recorded by today's program, but keeps its version.
         try Data(first.yaml.utf8).write(to: URL(filePath: run.layout.configuration))
         #expect(try RunConfiguration.load(path: run.layout.configuration) == first)
@@ -46,7 +45,7 @@ struct MigrationTests {
         try record(version: 2, settings)
         let second = try RunConfiguration.load(path: run.layout.configuration)
         #expect(
-            second.run.defaults == FormatVersion("2") && second.distil.criticKnowsCall
+            second.run.defaults == FormatVersion("2")
                 && second.distil.pairHeunSteps == 18)
     }
 
@@ -86,6 +85,20 @@ struct MigrationTests {
         #expect(try parsed("shards").differences(from: parsed("microbatches")).isEmpty)
     }
 
+    @Test("Keys that are gone keep their meaning in a stored run")
+    func removedKeys() throws {
+        func distil(_ keys: String) throws -> DistillationConfiguration {
+            try RunConfiguration.parse(yaml: "run: {name: a, defaults: 6}\ndistil: {\(keys)}", fileName: "a.yaml")
+                .distil
+        }
+        let showers = try distil("observableShare: 18, coverageShare: 0, ganWeight: 0, emaRamp: true, emaDecay: 0.9999")
+        #expect(showers.discriminator == .data && showers.ganWeight == .byShare && showers.ganShare == 18)
+        let masked = try distil("recipe: short, observableShare: 0, ganShare: 0.3, emaRamp: false, emaDecay: 0.9")
+        #expect(masked.discriminator == .critic && masked.ganShare == 0.3)
+        #expect(try distil("recipe: short, observableShare: 0").ganShare == 1)
+        #expect(showers.emaDecay == 1 && masked.emaDecay == 0.9)
+    }
+
     @Test("The description of a network is read with its former names, and written with today's")
     func networkDescription() throws {
         var network = NetworkConfiguration(backbone: .grid)
@@ -109,7 +122,7 @@ struct MigrationTests {
     func otherDiscriminator() throws {
         var configuration = TinyRun(folder: run.folder).configuration
         _ = try runAllStages(configuration, upTo: .distil)
-        (configuration.distil.headResolutions, configuration.distil.studentUpdates) = ([8, 4], 3)
+        (configuration.distil.discriminator, configuration.distil.studentUpdates) = (.data, 3)
         try Data(configuration.yaml.utf8).write(to: URL(filePath: run.layout.configuration))
         _ = try runAllStages(configuration, upTo: .distil)
         #expect(run.layout.savedUpdates(of: .distil) == 3)

@@ -88,19 +88,19 @@ struct ONNXRunTests {
 
     @Test(
         "What the teacher draws beyond the student's range does not move the student",
-        arguments: [true, false], [RunStage.imitate, .distil])
-    func targetsBeyondRange(clips: Bool, stage: RunStage) throws {
+        arguments: [RunStage.imitate, .distil])
+    func targetsBeyondRange(stage: RunStage) throws {
         try write(#require(Self.inputs["tabular-mlp"]), teacher: "tabular-mlp")
         let runs = [TemporaryRun(), TemporaryRun()]
         let hashes = try zip(runs, [2, 3]).map { run, steps in
             let settings = try configuration(
-                run, "network.studentRange=[100, 101]", "imitate.clipsSamples=\(clips)", "network.prediction=denoiser",
+                run, "network.studentRange=[100, 101]", "network.prediction=denoiser",
                 "imitate.distance=squares", "imitate.teacherSteps=\(steps)",
-                "distil.regressionDistance=mse", "distil.pairs=8", "distil.pairHeunSteps=\(steps)",
+                "distil.pairs=8", "distil.pairHeunSteps=\(steps)",
                 stage == .imitate ? "imitate.steps=3" : "distil.regressionWeight=1")
             return try runAllStages(settings, upTo: stage)
         }
-        #expect((hashes[0] == hashes[1]) == clips)
+        #expect(hashes[0] == hashes[1])
     }
 
     @Test("Data with other axes than the ONNX teacher's are refused, and so is an untrained teacher")

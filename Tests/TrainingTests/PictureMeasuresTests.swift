@@ -29,7 +29,7 @@ struct PictureMeasuresTests {
 
     @Test("Pictures that choose the best student do not test it")
     func choosingPictures() throws {
-        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.inLoopImages) = (true, 5000) }.configuration
+        let configuration = TinyRun { ($0.evaluate.student, $0.evaluate.inLoopImages) = (.best, 5000) }.configuration
         let data = TrainingExamples(try configuration.kind.open(), seed: 1)
         let judged = try JudgedPictures(data, indices: Array(0..<1797), configuration)
         let choosing = Set(BestStudent.choosingExamples(of: data, configuration))

@@ -57,8 +57,8 @@ struct RingRunTests {
                   attentionResolutions: []}
                 teacher: {steps: 4, batch: 16, logSigmaMean: -0.6, logSigmaDeviation: 1}
                 imitate: {steps: 2}
-                distil: {recipe: short, studentUpdates: 4, batch: 16, minIndex: 210, maxIndex: 475, observableShare: 18,
-                  ganWeight: 0, criticGanWeight: 1, coverageShare: 0, matchedFraction: 0.25}
+                distil: {recipe: short, studentUpdates: 4, batch: 16, minIndex: 210, maxIndex: 475, ganShare: 18,
+                  criticGanWeight: 1, matchedFraction: 0.25}
                 launch: {ranks: 1}
                 evaluate: {images: 100, inLoopImages: 50, batch: 50, teacherHeunSteps: 2}
                 """, fileName: "showers.yaml", overrides: overrides)

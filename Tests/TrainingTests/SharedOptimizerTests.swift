@@ -22,7 +22,7 @@ struct SharedOptimizerTests {
     private static func run(_ change: (inout RunConfiguration) -> Void = { _ in }) -> TinyRun {
         TinyRun {
             $0.distil.studentSigmas = [2.5, 0.9, 0.3]
-            ($0.distil.emaFurtherDecays, $0.distil.maxGradientNorm, $0.teacher.maxGradientNorm) = ([0.5], 1e-4, 1e-4)
+            ($0.evaluate.student, $0.distil.maxGradientNorm) = (.furtherAverage(decay: 0.5), 1e-4)
             ($0.distil.microbatches, $0.teacher.microbatches) = (8, 8)
             change(&$0)
         }
@@ -68,7 +68,11 @@ struct SharedOptimizerTests {
     func otherStages() throws {
         let stages: [@Sendable (Owner?) throws -> any TrainingStage] = [
             { try Self.run().teacherStage(owner: $0) },
-            { try Self.run { $0.distil.criticPull = 0.1 }.distillationStage(owner: $0) },
+            {
+                try Self.run {
+                    ($0.network.prediction, $0.network.noiseSchedule) = (.flow, Prediction.flow.usualSchedule)
+                }.distillationStage(owner: $0)
+            },
         ]
         for stage in stages {
             #expect(try Self.train(on: "abb", stage) == [Self.train(stage(nil), Self.kinds.indices, Self.alone)])

@@ -81,18 +81,17 @@ struct ShortRecipeTests {
     /// drives them off.
     @Test(
         "Each loss alone leads the student to both kinds of points",
-        arguments: ["matchingWeight", "ganWeight", "observableShare", "coverageShare"])
-    func eachLoss(kept: String) throws {
+        arguments: [["ganWeight=0"], ["matchingWeight=0"], ["matchingWeight=0", "discriminator=critic"]])
+    func eachLoss(keys: [String]) throws {
         let run = TemporaryRun()
-        let others = ["matchingWeight", "ganWeight", "observableShare", "coverageShare"].filter { $0 != kept }
-        let configuration = try Self.configuration(run, others.map { "distil.\($0)=0" } + ["evaluate.student=average"])
+        let configuration = try Self.configuration(run, keys.map { "distil." + $0 } + ["evaluate.student=average"])
         let (rare, common) = Self.shares(try Self.points(of: Self.student(configuration)))
         // So few updates of a single loss give the rare kind 3 to 6% of the points. All its 20% take the whole recipe.
         #expect(rare > 0.02 && common > 0.65 && rare + common > 0.7, "\(rare), \(common)")
     }
 
     private static func stageThatKeepsBest() throws -> DistillationStage {
-        let configuration = TinyRun { ($0.distil.keepsBest, $0.evaluate.student) = (true, .best) }.configuration
+        let configuration = TinyRun { $0.evaluate.student = .best }.configuration
         let factory = StageFactory(configuration)
         return try factory.distillation(of: NetworkWeights(factory.denoiser.layout, seed: 1), configuration.kind.open())
     }

@@ -21,17 +21,9 @@ struct StagePlanTests {
         #expect(names { $0.imitate.steps = 1 } == ["teacher", "classifier", "imitate", "distil", "evaluate"])
     }
 
-    @Test("A probe evaluates nothing, and trains the classifier only if the weights depend on it")
+    @Test("A probe evaluates nothing, and so trains no classifier")
     func probe() {
         #expect(names { $0.run.stopAfter = 5 } == ["teacher", "distil"])
-        #expect(
-            names {
-                ($0.run.stopAfter, $0.distil.regressionWeight) = (5, 1)
-            } == ["teacher", "distil"])
-        #expect(
-            names {
-                ($0.run.stopAfter, $0.distil.regressionWeight, $0.distil.regressionDistance) = (5, 1, .features)
-            } == ["teacher", "classifier", "distil"])
     }
 
     @Test("An autoencoder needs a stage that makes latents, and captions need no classifier")

@@ -2,6 +2,7 @@ import DMDCommunication
 import DMDConfiguration
 import DMDCoordination
 import DMDDiffusion
+import DMDModels
 import DMDTensors
 import DMDTraining
 import DMDTrainingTestSupport
@@ -94,15 +95,16 @@ struct StageTests {
         #expect(both.count == 2 && both.joined().allSatisfy(\.isFinite))
     }
 
-    @Test("Student and critic have their own decay of the learning rate", arguments: [(0.5, 0.0), (0, 0.5)])
-    func decay(student: Double, critic: Double) throws {
+    @Test("Student and critic have the same decay of the learning rate", arguments: [0.5, 0])
+    func decay(fraction: Double) throws {
         let stage = try TinyRun {
             $0.distil.studentUpdates = 8
-            ($0.distil.decayFraction, $0.distil.criticDecayFraction) = (student, critic)
+            $0.distil.decayFraction = fraction
         }.distillationStage()
-        for (network, decays) in zip(stage.networks, [student > 0, critic > 0]) {
+        for network in stage.networks {
             let schedule = network.learningRate
-            #expect((schedule.rate(update: schedule.totalUpdates - 1) < schedule.peak) == decays, "\(network.name)")
+            #expect(
+                (schedule.rate(update: schedule.totalUpdates - 1) < schedule.peak) == (fraction > 0), "\(network.name)")
         }
     }
 
@@ -165,23 +167,25 @@ private func expectSteadyPool(_ stage: some TrainingStage, _ kinds: [StepKind]) 
     #expect(StoragePool.allocatedByteCount == settled)
 }
 
-@Test("The critic moves its share of the way to the student after each of the student's updates")
+@Test("The critic moves its share of the way to the student after each update of a flow's several calls")
 private func criticPull() throws {
-    func weights(pull: Double) throws -> (student: [Float], critic: [Float]) {
+    func weights(_ recipe: DistillationConfiguration.Recipe) throws -> (student: [Float], critic: [Float]) {
         let stage = try TinyRun {
-            ($0.distil.criticPull, $0.distil.studentLearningRate, $0.distil.criticLearningRate) = (pull, 0.1, 0)
+            ($0.network.prediction, $0.network.noiseSchedule) = (.flow, Prediction.flow.usualSchedule)
+            ($0.distil.recipe, $0.distil.studentSigmas) = (recipe, [3, 1])
+            ($0.distil.studentLearningRate, $0.distil.criticLearningRate) = (0.1, 0)
         }.distillationStage()
         _ = try StageSteps(stage, RunConfiguration(name: "test"), SelfCommunicator()).take(0, .criticAndStudent)
         return (
             stage.networks[0].optimizer.weights.values.elements, stage.networks[1].optimizer.weights.values.elements
         )
     }
-    let (still, pulled) = (try weights(pull: 0), try weights(pull: 0.25))
+    let (still, pulled) = (try weights(.short), try weights(.plain))
     let count = still.student.count
     // Rounding of weights of up to 4.
     #expect(
         (0..<count).allSatisfy {
-            abs(pulled.critic[$0] - (0.75 * still.critic[$0] + 0.25 * still.student[$0])) < 1e-6
+            abs(pulled.critic[$0] - (0.98 * still.critic[$0] + 0.02 * still.student[$0])) < 1e-6
         })
     #expect(pulled.critic[count...] == still.critic[count...], "the head stays")
 }

@@ -20,7 +20,7 @@ struct TeacherPairsTests {
             sampler: run.configuration.pairSampler, data: try run.images(),
             noise: RandomStream(seed: 1, purpose: .regressionNoise),
             schedule: try #require(run.configuration.regressionSchedule),
-            distance: meanSquaredDistance, settings: run.configuration.distil, clipsSamples: false)
+            distance: meanSquaredDistance, settings: run.configuration.distil)
     }
 
     @Test(

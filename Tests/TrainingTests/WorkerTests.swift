@@ -85,25 +85,24 @@ struct WorkerTests {
         #expect(try journal.metric("loss.regression", stage: "distil").map(\.step) == [0, 2, 4])
     }
 
-    @Test("A checkpoint has every average, so a complete run can be evaluated with any weights of the student")
+    @Test("A complete run can be evaluated with any weights of the student that it has kept")
     func averages() throws {
         let temporary = TemporaryRun()
         func evaluation(_ student: ExportedValues) throws -> (weights: String, result: Data) {
             let lines = try Self.wholeRun(in: temporary.folder, ranks: 1) {
-                $0.distil.emaFurtherDecays = [0.5, 0.9]
                 $0.evaluate.student = student
             }
             return (lines[1], try Data(contentsOf: URL(filePath: temporary.layout.evaluation)))
         }
-        let sets: [ExportedValues] = [
-            .average, .raw, .furtherAverage(decay: 0.5), .furtherAverage(decay: 0.9),
-        ]
-        let all = try sets.map(evaluation)
-        #expect(Set(all.map(\.weights)).count == 1)
-        #expect(Set(all.map(\.result)).count == 4)
+        let all = try [.furtherAverage(decay: 0.9), .average, .raw, .furtherAverage(decay: 0.9)].map(evaluation)
+        #expect(all[0] == all[3] && Set(all.map(\.result)).count == 3)
+        for missing in [ExportedValues.best, .furtherAverage(decay: 0.5)] {
+            let error = #expect(throws: CheckpointError.self) { try evaluation(missing) }
+            #expect(error?.description.contains("has not kept the student that evaluate.student names") == true)
+        }
         let manifest = try String(
             contentsOfFile: temporary.folder + "/checkpoints/distil/step-00000004/manifest.json", encoding: .utf8)
-        for name in ["", "average.", "average-0.5.", "average-0.9."] {
+        for name in ["", "average.", "average-0.9."] {
             #expect(manifest.contains("\"student.\(name)model.map_label.weight\""), "\(name)")
         }
     }
@@ -116,11 +115,11 @@ struct WorkerTests {
         let first = ScriptedControl(runFolder: temporary.folder)
         let worker = Worker(
             configuration.job, communicator: SelfCommunicator(), control: first, printsWeightsHash: false,
-            upTo: .classifier,
+            upTo: .teacher,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         ) { _ in }
         #expect(try worker.run() == .finished && first.isFinished)
-        #expect(first.finishedStages == ["teacher", "classifier"])
+        #expect(first.finishedStages == ["teacher"])
         let second = ScriptedControl(runFolder: temporary.folder, launchNumber: 2)
         _ = try Self.run(configuration, SelfCommunicator(), second)
         #expect(second.finishedStages == ["distil"])

@@ -125,12 +125,11 @@ struct ChoiceTests {
         ])
     func featuresOfPictures(album: Album, lead: Bool) throws {
         let run = try chosen(for: album)
-        #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN != lead)
+        #expect((run.distil.featureShare > 0) == lead && run.distil.usesGAN && !run.distil.usesHead)
         #expect(run.network.patch == (lead ? [2, 2] : [1, 1]) && (run.distil.studentLearningRate > 1e-3) == lead)
         #expect(run.network.studentRange == (lead ? [-1, 1] : []))
         #expect(run.network.shades.isEmpty)
-        #expect((run.network.finisherUnit > 0) == lead && (run.distil.detailShare > 0) == lead)
-        #expect(run.distil.usesObservables != lead)
+        #expect((run.network.finisherUnit > 0) == lead && (run.distil.ganShare == 100) == lead)
         // These pictures are smooth ramps.
         #expect(run.network.spectrum.map { [$0.first, $0.last] } == (lead ? [[1, 0.063]] : []))
     }

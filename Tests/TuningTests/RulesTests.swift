@@ -70,7 +70,7 @@ struct RulesTests {
         run.network.classShares = Array(repeating: [0.25, 0.25, 0.25, 0.25], count: columns)
         let (choices, areFew) = (Choices(for: run, fingerprint()), columns == 7)
         #expect(Regime(of: run.kind).imitationShare(run) == (areFew ? 0.45 : 0.25))
-        #expect(choices[\.distil.studentLearningRate] == (choices.usualStudentRate / (areFew ? 10 : 1)).readable())
+        #expect(choices[\.distil.studentLearningRate] == (choices.usualStudentRate / (areFew ? 40 : 1)).readable())
     }
 
     /// The best denoiser of independent normal numbers.
@@ -150,7 +150,7 @@ struct RulesTests {
         #expect(Choices(for: draft(.onnx, .v), found)[\.distil.studentSigmas] == [19])
     }
 
-    @Test("A tenth more weights change the losses and the imitation only a little")
+    @Test("A tenth more weights change the noise levels and the imitation only a little")
     func smoothness() {
         let run = draft(.onnx).withPresets
         let values = (0...45).map { step in
@@ -159,11 +159,11 @@ struct RulesTests {
             Choices(for: run, Fingerprint(of: sample, run.kind, weightCount: weightCount)).apply(to: &chosen)
             let distil = chosen.run.distil
             return [
-                distil.observableShare, distil.ganShare, distil.levelShift,
+                distil.levelShift,
                 Regime(of: run.kind).imitationShare(chosen.run),
             ]
         }
-        let (small, large) = ([3, 1, 1, 0.5], [0, 0.3, 0.6, 0.1])
+        let (small, large) = ([1, 0.5], [0.6, 0.1])
         #expect(values.first == small && values.last == large)
         for (before, after) in zip(values, values.dropFirst()) {
             for key in small.indices {
@@ -239,21 +239,22 @@ struct RulesTests {
         "Guidance is kept beside real data, and halved in the matching beside guided samples",
         arguments: [(1, false), (2, false), (2, true)])
     func guidance(scale: Double, dataAreSamples: Bool) {
-        var run = draft(.onnx)
-        (run.distil.teacherGuidance, run.data.fromTeacher) = (scale, dataAreSamples)
+        var run = draft(.onnx).withPresets
+        (run.distil.teacherGuidance, run.distil.examplesAreSamples) = (scale, dataAreSamples)
         let (choices, leavesData) = (Choices(for: run, fingerprint()), scale > 1 && !dataAreSamples)
-        #expect(choices[\.distil.keepsGuidance] == leavesData && choices[\.evaluate.teacherGuidance] == scale)
-        #expect(choices[\.distil.observableShare] == (leavesData ? 0 : 3))
-        #expect(choices[\.distil.matchedGuidanceFraction] == (dataAreSamples ? 0.5 : 1))
+        #expect(run.distil.keepsGuidance == leavesData && choices[\.evaluate.teacherGuidance] == scale)
+        #expect(choices[\.distil.discriminator] == (leavesData ? .critic : .data))
+        #expect(run.distil.matchedGuidance == (dataAreSamples ? 1.5 : scale))
     }
 
-    @Test("A mask turns the observables off beside a given teacher", arguments: [true, false])
+    @Test("With a mask, a given teacher gets the critic's discriminator", arguments: [true, false])
     func mask(hasMask: Bool) {
-        var run = draft(.onnx)
+        var run = draft(.onnx).withPresets
         run.data.mask = hasMask ? "present" : ""
         let choices = Choices(for: run, fingerprint())
-        let shares = [choices[\.distil.observableShare], choices[\.distil.coverageShare]]
-        #expect(shares == (hasMask ? [0, 0] : [3, 1]))
+        #expect(
+            choices[\.distil.discriminator] == (hasMask ? .critic : .data)
+                && choices[\.distil.ganShare] == (hasMask ? 1 : 3))
     }
 
     @Test("The user's trained calls decide the noise levels, and the user's levels the trained calls")
@@ -272,8 +273,6 @@ struct RulesTests {
         let all = chosen("trainedCalls") { $0.trainedCalls = .all }.studentSigmas
         let last = chosen("trainedCalls", calls: 2) { $0.trainedCalls = .last }.studentSigmas
         #expect(all[0] > 8 * all[3] && abs(last[0] / last[1] - 4) < 0.3, "\(all), \(last)")
-        let noised = chosen("studentInput") { $0.studentInput = .noisedData }
-        #expect(noised.trainedCalls == .all && noised.studentSigmas == all)
         #expect(chosen("studentSigmas") { $0.studentSigmas = [9, 6, 3] }.trainedCalls == .last)
         #expect(chosen("studentSigmas") { $0.studentSigmas = [9, 1, 0.001] }.trainedCalls == .all)
     }

@@ -172,7 +172,7 @@ struct SizesTests {
     @Test("The samples that a slow student draws between its steps are part of the minutes")
     func watching() {
         var (run, pace) = (RunConfiguration(name: ""), Pace())
-        (run.distil.keepsBest, pace.distil, pace.studentCall, pace.data.shown) = (true, 10, 0.2, 100)
+        (run.evaluate.student, pace.distil, pace.studentCall, pace.data.shown) = (.best, 10, 0.2, 100)
         Sizes.setLengths(&run, pace, exampleCount: 1000, Budget(seconds: 7200, cores: 2)) { _ in false }
         // Ten comparisons of 500 samples, and 100 samples after every 36 steps.
         let samples = 10 * 500 + 100 * run.distil.steps / 36 + run.evaluate.images
@@ -193,8 +193,8 @@ struct SizesTests {
         let paper = try RunConfiguration.parse(
             yaml: "run: {name: a}\ndistil: {recipe: paper, ratio: 2}", fileName: "a.yaml"
         ).distil
-        #expect(paper.ratio == 2 && paper.criticLevels == .all && paper.studentSigmas == [80])
-        #expect(paper.studentLearningRate == 2e-6 && paper.ganWeight == 3e-3 && !paper.criticKnowsCall)
+        #expect(paper.ratio == 2 && paper.studentSigmas == [80])
+        #expect(paper.studentLearningRate == 2e-6 && paper.ganWeight == 3e-3)
     }
 
     @Test(

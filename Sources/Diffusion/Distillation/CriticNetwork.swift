@@ -1,7 +1,7 @@
 package import DMDKernels
 package import DMDTensors
 
-/// The critic: a denoiser that follows the student's images, and the discriminator heads on its features.
+/// The critic: a denoiser that follows the student's images, and the discriminator head on its features.
 ///
 /// All weights are in one set. The denoiser's come first and in the teacher's order, so a teacher's weights fit as they
 /// are. If there are adapters, their weights take the place of the denoiser's.
@@ -9,31 +9,26 @@ package struct CriticNetwork: Sendable {
     package let denoiser: Denoiser
     /// The adapters that student and critic train instead of the denoiser's weights; nil if they train all of these.
     package let adapters: LowRankAdapters?
-    private let heads: [DiscriminatorHead]
+    private let head: DiscriminatorHead?
     /// They condition the network on the student's call. Nil without this condition.
     private let callVectors: CallVectors?
-    /// The weights of denoiser and heads that are trained. Further losses may append their own.
+    /// The weights of denoiser and head that are trained. Further losses may append their own.
     package var layout: ParameterLayout
     /// The student's trained weights.
     package var studentLayout: ParameterLayout { adapters?.layout ?? denoiser.layout }
 
-    /// Each of the `features` gets a head. An empty list means one head, on the feature that the network proposes: in a
-    /// U-Net the end of the encoder, as in the paper. `headGroups` is the number of groups in their normalisations, 32 in
-    /// the paper. `calls` is the number of the student's calls that the critic tells apart.
-    ///
-    /// Without any feature, there is no head.
+    /// The head reads the feature that the network proposes, if any: in a U-Net the end of the encoder, as in the paper. `headGroups` is
+    /// the number of groups in its normalisations, 32 in the paper; nil for no head. `calls` is the number of the student's calls that the critic tells apart.
     package init(
-        _ denoiser: Denoiser, adapters: LowRankAdapters? = nil, features: [Feature] = [], headGroups: Int = 32,
+        _ denoiser: Denoiser, adapters: LowRankAdapters? = nil, headGroups: Int? = 32,
         calls: Int = 1
     ) {
         (self.denoiser, self.adapters) = (denoiser, adapters)
         let network = denoiser.backbone
         var layout = adapters?.layout ?? denoiser.layout
-        heads =
-            features.isEmpty
-            ? [network.headFeature].compactMap(\.self).map {
-                DiscriminatorHead(&layout, "head", of: $0, groups: headGroups)
-            } : features.map { DiscriminatorHead(&layout, "head.\($0.name)", of: $0, groups: headGroups) }
+        head = headGroups.flatMap { groups in
+            network.headFeature.map { DiscriminatorHead(&layout, "head", of: $0, groups: groups) }
+        }
         callVectors =
             calls > 1 && network.embeddingChannels > 0
             ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
@@ -47,19 +42,9 @@ package struct CriticNetwork: Sendable {
             : LowRankAdapters(
                 of: denoiser.layout, rank: configuration.loraRank, alpha: configuration.loraAlpha,
                 where: denoiser.backbone.isAdaptable)
-        let (network, resolutions) = (denoiser.backbone, configuration.headResolutions)
-        var (features, groups) = (resolutions.compactMap(network.feature), configuration.headGroups)
-        let fit =
-            features.count == Set(resolutions).count && features.allSatisfy { $0.channels.isMultiple(of: groups) }
-        precondition(fit || !configuration.usesGAN, "CriticNetwork: no heads for resolutions \(resolutions)")
-        if !configuration.usesGAN {
-            // Checkpoints have the weights of heads that nobody asks. But their settings need not fit the network.
-            if !fit { features = [] }
-            if network.headFeature?.channels.isMultiple(of: groups) == false { groups = 1 }
-        }
         self.init(
-            denoiser, adapters: adapters, features: features, headGroups: groups,
-            calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1)
+            denoiser, adapters: adapters, headGroups: configuration.usesHead ? configuration.headGroups : nil,
+            calls: configuration.hasPaperCritic ? 1 : configuration.studentSigmas.count)
     }
 
     /// The student's starting weights: the teacher's, or adapters that change nothing yet.
@@ -97,21 +82,17 @@ package struct CriticNetwork: Sendable {
         return own
     }
 
-    /// A logit for each image and head. It is above 0 if the head takes the image for real. Real images are judged like
-    /// images of the call that they are compared with. Shapes: x `[N, H, W, C]`, result `[N, heads]`.
+    /// A logit for each image. It is above 0 if the head takes the image for real. Real images are judged like
+    /// images of the call that they are compared with. Shapes: x `[N, H, W, C]`, result `[N, 1]`. Traps: without a head.
     package func logits(
         _ x: Variable, sigma: [Float], condition: Condition, call: Int = 0, _ weights: BoundWeights
     ) -> Variable {
+        guard let head else { preconditionFailure("CriticNetwork: no head") }
         let denoiser = denoiser(ofCall: call)
         return denoiser.compute("logits", x, sigma, condition, weights) { x, embedding, weights in
-            let features = denoiser.backbone(
-                x, embedding, features: heads.map(\.feature), wantsOutput: false, weights)
-            // The heads are small, and the paper's is float32 too.
-            let logits = zip(heads, features).map { head, features in
-                head(convert(features, to: .float32), weights.ofOwnLayers)
-            }
-            let joined = logits.dropFirst().reduce(logits[0]) { concatenate($0, $1) }
-            return [reshape(joined, Shape(x.shape[0], heads.count))]
+            let feature = denoiser.backbone(x, embedding, features: [head.feature], wantsOutput: false, weights)[0]
+            // The head is small, and the paper's is float32 too.
+            return [reshape(head(convert(feature, to: .float32), weights.ofOwnLayers), Shape(x.shape[0], 1))]
         }[0]
     }
 }

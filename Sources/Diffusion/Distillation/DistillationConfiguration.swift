@@ -25,14 +25,14 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     package var recipe = Recipe.plain
 
+    /// The paper's critic learns at all noise levels, and the mixture of all calls' images. So the last call is corrected for the faults
+    /// of the first. Ours knows the call, and learns the levels at which it is compared.
+    var hasPaperCritic: Bool { recipe == .paper }
+
     package var teacher = TeacherKind.network
 
     /// The critic makes `ratio` times as many updates, and its warm-up.
     package var studentUpdates = 300
-
-    /// The seed of the stage's random numbers and data order; 0: the run's seed. Runs that differ only in this seed
-    /// have the same teacher and the same classifier.
-    package var seed: UInt64 = 0
 
     /// The path of a text file with a prompt on each line. Empty: the captions of the data.
     package var prompts = ""
@@ -51,20 +51,10 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// at its start.
     package var criticWarmupUpdates = 0
 
-    /// The training input of the student's second and later calls.
-    package enum StudentInput: String, Sendable, CaseIterable {
-        /// Images from the student's own earlier calls, as when it draws (section 4.5 of the paper).
-        case backwardSimulation
-        /// Real images, which it will never see when it samples: the variant the paper compares with.
-        case noisedData
-    }
-
     /// The noise level of each call of the student, descending: sigma / alpha of the schedule. It starts from unit
     /// noise times the first level (the paper: 80). Under predictions other than `edm` it starts from unit noise
     /// itself. At each further level it adds new noise. One level makes a one-step student.
     package var studentSigmas = [2.5]
-
-    package var studentInput = StudentInput.backwardSimulation
 
     /// The student's calls whose images enter the losses.
     package enum TrainedCalls: String, Sendable, CaseIterable {
@@ -82,45 +72,20 @@ package struct DistillationConfiguration: Sendable, Equatable {
         (trainedCalls == .last ? studentSigmas.count - 1 : 0)..<studentSigmas.count
     }
 
-    /// Conditions the critic on the student's call that made an image: its embedding gets a learned vector for each
-    /// call.
-    ///
-    /// Without it (the paper), the critic learns the mixture of all calls' images. The last call is then corrected for
-    /// the faults of the first.
-    package var criticKnowsCall = true
-
-    /// The noise levels at which the images of the student's calls before the last are compared.
-    package enum EarlierCallLevels: String, Sendable, CaseIterable {
-        /// Those from the next call's level on. That call adds so much noise that it cannot see finer details.
-        case fromNextCall
-        /// The same as for the last call (the paper).
-        case all
-    }
-
-    /// The noise levels of the distribution-matching loss for calls before the last.
-    package var earlierCallLevels = EarlierCallLevels.fromNextCall
-
-    /// The noise levels at which the critic learns to denoise.
-    package enum CriticLevels: String, Sendable, CaseIterable {
-        /// Those at which it is compared with the teacher.
-        case matched
-        /// All 1000 (the paper).
-        case all
-    }
-
-    package var criticLevels = CriticLevels.matched
-
     /// Classifier-free guidance scale of the teacher that the student learns from: uncond + scale (cond - uncond).
     package var teacherGuidance = 1.0
 
-    /// The fraction of that guidance which the distribution-matching loss applies. The teacher's samples always have all of it.
-    package var matchedGuidanceFraction = 1.0
+    /// `data.fromTeacher`: the examples are the teacher's samples, with that guidance.
+    package var examplesAreSamples = false
+
+    /// One call would exaggerate the guidance, and only real data pull it back. So without these, matching applies half of it.
     package var matchedGuidance: Double {
-        teacherGuidance - (1 - matchedGuidanceFraction) * (teacherGuidance - 1)
+        let halves = recipe == .short && examplesAreSamples && teacherGuidance > 1 && studentSigmas.count == 1
+        return halves ? (1 + teacherGuidance) / 2 : teacherGuidance
     }
 
     /// Real data are not guided. If this is true, the losses on them cannot move an image along the direction of its guidance.
-    package var keepsGuidance = false
+    package var keepsGuidance: Bool { recipe == .short && teacherGuidance != 1 && !examplesAreSamples }
 
     /// Lowest index of the distribution-matching loss, inclusive (the paper: 20).
     package var minIndex = 20
@@ -133,8 +98,10 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var levelShift = 1.0
 
     /// After each student update, the critic's weights move this share of the way to the student's (Ge et al. 2025,
-    /// SenseFlow, "implicit distribution alignment"; there 0.02). So the critic lags less.
-    package var criticPull = 0.0
+    /// SenseFlow, "implicit distribution alignment"; there 0.02). So the critic lags less. That helps several calls of a flow, and harms one call.
+    package func criticPull(for prediction: Prediction) -> Float? {
+        recipe == .plain && prediction == .flow && studentSigmas.count > 1 ? 0.02 : nil
+    }
 
     /// Student and critic are low-rank adapters of this rank on the frozen teacher (LoRA). 0: they are separate
     /// networks.
@@ -153,7 +120,6 @@ package struct DistillationConfiguration: Sendable, Equatable {
     package var learningRateFactor = 1.0
     package var beta1 = 0.0
     package var beta2 = 0.999
-    package var weightDecay = 0.01
 
     /// Weight of the distribution-matching loss in the student's loss (the paper: 1). 0: only the GAN trains the
     /// student. Then the teacher is not used, and the critic denoises nothing: it is only the encoder of its head.
@@ -168,6 +134,16 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// on the image size (3e-3 at 64x64x3).
     package var ganWeight = GANWeight.fixed(0.04)
 
+    /// What the discriminator of that loss reads.
+    package enum DiscriminatorKind: String, Sendable, CaseIterable {
+        /// The critic's features of noised examples (the paper). It is the critic's *head*.
+        case critic
+        /// The examples themselves: see ``Discriminator``.
+        case data
+    }
+
+    package var discriminator = DiscriminatorKind.critic
+
     // The sizes of gradients at the student's images, as multiples of the matching gradient's: see ``GradientShares``.
     /// That of the GAN loss, if `ganWeight` is `byShare`.
     package var ganShare = 1.0
@@ -180,21 +156,8 @@ package struct DistillationConfiguration: Sendable, Equatable {
         set { furtherShares[loss] = newValue == 0 ? nil : newValue }
     }
 
-    package var furtherLosses: [FurtherLossKind] { FurtherLossKind.all.filter { self[share: $0.name] > 0 } }
-
-    package var observableShare: Double {
-        get { self[share: FurtherLossKind.observables.name] }
-        set { self[share: FurtherLossKind.observables.name] = newValue }
-    }
-
-    package var coverageShare: Double {
-        get { self[share: FurtherLossKind.coverage.name] }
-        set { self[share: FurtherLossKind.coverage.name] = newValue }
-    }
-
-    package var detailShare: Double {
-        get { self[share: FurtherLossKind.detail.name] }
-        set { self[share: FurtherLossKind.detail.name] = newValue }
+    package var furtherLosses: [FurtherLossKind] {
+        FurtherLossKind.all.filter { self[share: $0.name] > 0 } + (usesGAN && !usesHead ? [.discriminator] : [])
     }
 
     package var featureShare: Double {
@@ -216,15 +179,6 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// student's image and the teacher's for the same noise. 0, as in DMD2: no such loss, and no pairs.
     package var regressionWeight = 0.0
 
-    package enum RegressionDistance: String, Sendable, CaseIterable {
-        /// Mean squared difference of pixels.
-        case mse
-        /// Mean squared difference of the run's classifier's features.
-        case features
-    }
-
-    package var regressionDistance = RegressionDistance.mse
-
     /// Pairs of noise and the teacher's image that the regression loss draws in all.
     package var pairs = 2000
 
@@ -234,9 +188,6 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// Noise levels of the images that the head judges: indices below this one (the paper: 1000, all of them). 1 leaves
     /// the lowest, 0.002, at which images are clean to the eye.
     package var ganMaxIndex = 1000
-
-    /// Each of these encoder resolutions has a head. An empty list means one head, on the bottleneck.
-    package var headResolutions: [Int] = []
 
     /// Groups of the head's normalisations (the paper: 32).
     ///
@@ -250,24 +201,11 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// Linear learning-rate warm-up, counted by each optimiser for itself.
     package var warmupUpdates = 20
 
-    /// Final fraction of the student's updates over which its learning rate decays linearly to zero.
+    /// Final fraction of the student's updates over which both learning rates decay linearly to zero.
     package var decayFraction = 0.5
 
-    /// The same for the critic. If the critic can still learn while the student slows down, it follows the student to
-    /// the end.
-    package var criticDecayFraction = 0.5
-
-    /// EMA decay per student update. The evaluation uses these weights unless another set is asked for.
+    /// EMA decay per student update. With 1, the average spans about the last twentieth of the updates.
     package var emaDecay = 0.98
-
-    /// True if the EMA is shorter while the updates are few, so that it always spans about the last twentieth of them.
-    package var emaRamp = false
-
-    /// True if the stage also keeps the EMA that was nearest to held-out data.
-    package var keepsBest = false
-
-    /// Decays of further EMAs of the student's weights.
-    package var emaFurtherDecays: [Double] = []
 
     /// Critic updates between two checkpoints.
     package var checkpointEverySteps = 250
@@ -275,9 +213,9 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// DMD2's recipe, with weights for small images.
     package init() {}
 
-    /// The noise levels at which the images of call `call` are compared.
+    /// The noise levels at which the images of call `call` are compared. The next call's noise hides all that is finer.
     func matchingIndices(call: Int, _ schedule: NoiseSchedule) -> ClosedRange<Int> {
-        guard earlierCallLevels == .fromNextCall, call + 1 < studentSigmas.count else { return minIndex...maxIndex }
+        guard !hasPaperCritic, call + 1 < studentSigmas.count else { return minIndex...maxIndex }
         let next = Float(studentSigmas[call + 1])
         let first = (minIndex...maxIndex).first { schedule.sigma($0) >= next }
         return (first ?? maxIndex)...maxIndex
@@ -293,14 +231,11 @@ package struct DistillationConfiguration: Sendable, Equatable {
         return min(max(index, range.lowerBound), range.upperBound)
     }
 
-    /// True if there is a GAN. Then the head is trained, and it trains the student.
     package var usesGAN: Bool { ganWeight != .fixed(0) }
-
-    /// True if a loss reads observables.
-    package var usesObservables: Bool { observableShare > 0 || coverageShare > 0 }
+    package var usesHead: Bool { usesGAN && discriminator == .critic }
 
     /// True if a loss reads real images.
-    package var usesRealExamples: Bool { usesGAN || keepsBest || !furtherLosses.isEmpty }
+    package var usesRealExamples: Bool { usesGAN || !furtherLosses.isEmpty }
 
     /// The settings that depend on the number of the student's calls, as measured on digits and MNIST.
     ///
@@ -322,7 +257,7 @@ package struct DistillationConfiguration: Sendable, Equatable {
 
     /// The mean number of calls that the student makes without gradient before the trained one.
     package var meanRolloutCalls: Double {
-        studentInput == .backwardSimulation ? Double(trainedCallRange.lowerBound + studentSigmas.count - 1) / 2 : 0
+        Double(trainedCallRange.lowerBound + studentSigmas.count - 1) / 2
     }
 
     /// The steps of the stage, if the ratio stays the same. Each updates the critic, and one in `ratio` also the

@@ -23,15 +23,13 @@ package enum StudentDraw {
     /// Backward simulation: the student makes its earlier calls first. There is a unit noise `[N, H, W, C]` for each of
     /// these calls, and one for this call.
     case rollout([Tensor])
-    /// The real images of the draws, with this unit noise at the call's level.
-    case noisedExamples(call: Int, noise: Tensor)
-    /// What one of the others has led to, if it was computed beforehand.
+    /// What that has led to, if it was computed beforehand.
     case computed(call: Int, input: Tensor)
 
     package var call: Int {
         switch self {
         case .rollout(let noises): noises.count - 1
-        case .noisedExamples(let call, _), .computed(let call, _): call
+        case .computed(let call, _): call
         }
     }
 
@@ -39,7 +37,6 @@ package enum StudentDraw {
     package var noises: [Tensor] {
         switch self {
         case .rollout(let noises): noises
-        case .noisedExamples(_, let noise): [noise]
         case .computed: []
         }
     }
@@ -94,7 +91,7 @@ package struct DistillationDraws {
             NoiseDraw(indices: integers(index, range, count: count), noise: noise(noisePurpose, count: count))
         }
         let judged = 0...configuration.ganMaxIndex - 1
-        let (matches, usesGAN) = (configuration.matchingWeight > 0, configuration.usesGAN)
+        let (matches, usesHead) = (configuration.matchingWeight > 0, configuration.usesHead)
         let call = configuration.trainedCall(ofMicrobatch: firstSample / count, step: step, seed: seed)
         let compared = configuration.matchingIndices(call: call, schedule)
         func comparedDraw(_ index: RandomPurpose, _ noisePurpose: RandomPurpose) -> NoiseDraw {
@@ -105,31 +102,24 @@ package struct DistillationDraws {
             }
             return NoiseDraw(indices: indices, noise: noise(noisePurpose, count: matchedCount))
         }
-        let student: StudentDraw
         // The class is random. Numbers and captions come from the data, because not every combination of them occurs
         // there. Further losses compare whole sets, which must have the classes equally often.
-        var condition =
+        let condition =
             realCondition.hasDetails || !configuration.furtherLosses.isEmpty
             ? realCondition : Condition(labels: integers(.studentLabel, 0...classes - 1))
-        if configuration.studentInput == .noisedData && call > 0 {
-            student = .noisedExamples(call: call, noise: noise(.studentNoise))
-            // The noise does not hide the real image completely, so the image keeps its own condition.
-            condition = realCondition
-        } else {
-            let transitions = call > 0 ? (1...call).map { noise(.rolloutNoise, draw: $0) } : []
-            student = .rollout([noise(.studentNoise)] + transitions)
-        }
+        let transitions = (0..<call).map { noise(.rolloutNoise, draw: $0 + 1) }
         self.init(
-            student: student, condition: condition, realExamples: realExamples, realCondition: realCondition,
+            student: .rollout([noise(.studentNoise)] + transitions), condition: condition, realExamples: realExamples,
+            realCondition: realCondition,
             matching: updatesStudent && matches ? comparedDraw(.matchingIndex, .matchingNoise) : nil,
-            studentGAN: updatesStudent && usesGAN ? draw(.studentGANIndex, .studentGANNoise, judged) : nil,
+            studentGAN: updatesStudent && usesHead ? draw(.studentGANIndex, .studentGANNoise, judged) : nil,
             critic: !matches
                 ? nil
-                : configuration.criticLevels == .all
+                : configuration.hasPaperCritic
                     ? draw(.criticIndex, .criticNoise, 0...NoiseSchedule.levels - 1, count: matchedCount)
                     : comparedDraw(.criticIndex, .criticNoise),
-            realGAN: usesGAN ? draw(.realGANIndex, .realGANNoise, judged) : nil,
-            fakeGAN: usesGAN ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
+            realGAN: usesHead ? draw(.realGANIndex, .realGANNoise, judged) : nil,
+            fakeGAN: usesHead ? draw(.fakeGANIndex, .fakeGANNoise, judged) : nil)
     }
 
     /// The student's call that a microbatch trains.

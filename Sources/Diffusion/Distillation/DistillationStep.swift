@@ -163,8 +163,6 @@ package struct DistillationStep: Sendable {
         switch draws.student {
         case .rollout(let noises):
             sampler.input(ofCall: draws.student.call, student, condition: draws.condition) { noises[$0] }
-        case .noisedExamples(let call, let noise):
-            sampler.noised(draws.realExamples, toCall: call, noise: noise)
         case .computed(_, let input): input
         }
     }

@@ -1,7 +1,7 @@
 import DMDKernels
 package import DMDTensors
 
-/// A few numbers that describe an example as people get it, such as its spectrum. Losses compare them with those of real data.
+/// A few numbers that describe an example as people get it, such as its spectrum. The discriminator reads them, and they choose the best student.
 package protocol ExampleObservables: Sendable {
     /// The observables of an example in the networks' numbers. All examples have equally many. `numbers` are those of its condition.
     func observe(_ example: [Float], numbers: [Float]) -> Observation
@@ -50,7 +50,7 @@ package struct RealObservables: Sendable {
     /// `[width, width]` and `[width]`. For wide rows, the first is only the diagonal, `[width]`.
     private var decorrelation = Tensor(uninitialized: Shape(0)), offsets = Tensor(uninitialized: Shape(0))
     /// `[examples, width]`.
-    private(set) var rows = Tensor(uninitialized: Shape(0))
+    private var rows = Tensor(uninitialized: Shape(0))
 
     /// Added to each variance, as a share of 1. It limits how much a relation that holds exactly is magnified.
     private static let ridge = 2e-3
@@ -80,7 +80,9 @@ package struct RealObservables: Sendable {
 
     /// The observables of examples `[N, ...]`, as `[N, count]`.
     package func values(of examples: Tensor, _ condition: Condition) -> [Float] {
-        Self.observe(examples, condition, observables, \.values).flatMap(\.self)
+        (0..<condition.count).flatMap {
+            observables.observe(examples.samples($0..<$0 + 1).elements, numbers: condition.numbers[$0]).values
+        }
     }
 
     package func rows(of examples: Tensor, _ condition: Condition) -> Tensor {
@@ -117,7 +119,7 @@ package struct RealObservables: Sendable {
 
     /// Rows in the units in which the real ones have the mean 0 and no correlations. There a small difference between two
     /// observables that nearly agree counts as much as each of them.
-    func decorrelated(_ rows: Variable) -> Variable {
+    private func decorrelated(_ rows: Variable) -> Variable {
         guard width > Self.mostCorrelated else {
             return linear(rows, weight: Variable(decorrelation), bias: Variable(offsets))
         }
@@ -128,43 +130,25 @@ package struct RealObservables: Sendable {
     }
 
     /// Each row beside its ``decorrelated(_:)`` form.
-    package func withDecorrelated(_ rows: Tensor) -> Tensor {
-        let (both, pixel) = ([Variable(rows), decorrelated(Variable(rows))], Shape(rows.shape[0], 1, 1, width))
-        return concatenate(reshape(both[0], pixel), reshape(both[1], pixel)).value.reshaped(
-            Shape(rows.shape[0], 2 * width))
+    package func withDecorrelated(_ rows: Variable) -> Variable {
+        let pixel = Shape(rows.shape[0], 1, 1, width)
+        return reshape(
+            concatenate(reshape(rows, pixel), reshape(decorrelated(rows), pixel)), Shape(rows.shape[0], 2 * width))
     }
 
-    /// The rows of examples, and the gradient by the examples for one by the rows.
-    func observe(_ examples: Tensor, _ condition: Condition) -> ObservedRows {
-        let observations = Self.observe(examples, condition, observables, \.self)
-        let values = observations.flatMap(\.values)
-        return (
-            rows(values: values, condition),
-            { byRows in
-                let (result, size) = (Tensor(uninitialized: examples.shape), examples.shape.countPerSample)
-                let (halves, count, spreads) = (halves(values), count, spreads.span)
-                for (n, observation) in observations.enumerated() {
-                    let (own, slopes) = (halves.pointer + n * count, byRows.pointer + n * width)
-                    for column in 0..<count {
-                        own[column] =
-                            slopes[column] / (spreads[unchecked: column] * (1 + own[column] * own[column]).squareRoot())
-                    }
-                    let byValues = Array(UnsafeBufferPointer(start: own, count: count))
-                    (result.pointer + n * size).update(from: observation.gradient(byValues), count: size)
+    /// The rows of examples, as an operation on their tape.
+    private func rows(of examples: Variable, _ condition: Condition) -> Variable {
+        let values = Observation.ofSamples(examples) { observables.observe($0, numbers: condition.numbers[$1]) }
+        return result(of: [values], rows(values: values.value.elements, condition)) { byRows in
+            let (slopes, count, spreads) = (halves(values.value.elements), count, spreads.span)
+            for n in 0..<condition.count {
+                let (own, given) = (slopes.pointer + n * count, byRows.pointer + n * width)
+                for column in 0..<count {
+                    own[column] =
+                        given[column] / (spreads[unchecked: column] * (1 + own[column] * own[column]).squareRoot())
                 }
-                return result
             }
-        )
-    }
-
-    private static func observe<Part>(
-        _ examples: Tensor, _ condition: Condition, _ observables: any ExampleObservables, _ part: (Observation) -> Part
-    ) -> [Part] {
-        let (size, numbers) = (examples.shape.countPerSample, examples.buffer)
-        return withExtendedLifetime(examples) {
-            (0..<examples.shape[0]).map {
-                part(observables.observe(Array(numbers[$0 * size..<($0 + 1) * size]), numbers: condition.numbers[$0]))
-            }
+            values.slot?.add(slopes.reshaped(values.shape))
         }
     }
 
@@ -204,5 +188,16 @@ package struct RealObservables: Sendable {
     }
 }
 
-/// The observables of samples `[N, ...]`, and the gradient by the samples for one by the rows.
-typealias ObservedRows = (rows: Tensor, gradient: (Tensor) -> Tensor)
+extension RealObservables: DiscriminatorView {
+    package var lattice: Lattice { Lattice(sizes: []) }
+    package var channelCount: Int { 2 * width }
+
+    package func callAsFunction(
+        _ examples: Variable, _ condition: Condition, choose: (ClosedRange<Int>, Int) -> Int, noise: (Shape) -> Variable
+    ) -> Variable {
+        withDecorrelated(rows(of: examples, condition))
+    }
+
+    /// The view that takes the place of all others, if these are ``PartObservables``.
+    package var viewOfParts: (any DiscriminatorView)? { parts }
+}

@@ -34,8 +34,12 @@ package struct GradientShares: Sendable {
     private static let mostDirection = 0.06
 
     package init(_ configuration: DistillationConfiguration, observables: RealObservables? = nil) {
-        if configuration.ganWeight == .byShare { shares[.gan] = Float(configuration.ganShare) }
-        for kind in configuration.furtherLosses { shares[kind.name] = Float(configuration[share: kind.name]) }
+        for kind in FurtherLossKind.all where configuration[share: kind.name] > 0 {
+            shares[kind.name] = Float(configuration[share: kind.name])
+        }
+        if configuration.ganWeight == .byShare {
+            shares[configuration.usesHead ? .gan : FurtherLossKind.discriminator.name] = Float(configuration.ganShare)
+        }
         if let parts = observables?.parts {
             mostMatchingNorm = Float(
                 configuration.matchingWeight * Self.mostDirection / Double(parts.valueCount).squareRoot())
@@ -53,13 +57,13 @@ package struct GradientShares: Sendable {
         if norm > 0 { norms[loss] = runningMean(norms[loss] ?? norm, with: norm) }
     }
 
-    /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed. `strength` multiplies its share.
-    package func weight(of loss: StudentLoss, among own: [StudentLoss: Float], strength: Float = 1) -> Float? {
+    /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed.
+    package func weight(of loss: StudentLoss, among own: [StudentLoss: Float]) -> Float? {
         guard let share = shares[loss], let norm = own[loss] else { return nil }
         // A gradient that leaps up must not wait for its mean.
         let usual = max(norms[loss].map { Float($0) } ?? norm, norm / 2)
         let matching = (norms[.matching].map { Float($0) } ?? own[.matching]).map { min($0, mostMatchingNorm) }
-        return usual > 0 ? share * strength * (matching ?? 1) / usual : 0
+        return usual > 0 ? share * (matching ?? 1) / usual : 0
     }
 
     /// The weighted sum, and the `gradientNorm` of each before its weight. Traps: without any.
@@ -67,7 +71,7 @@ package struct GradientShares: Sendable {
         let norms = Dictionary(uniqueKeysWithValues: slopes.map { ($0.loss, gradientNorm($0.gradient)) })
         let weighted = slopes.map { slope in
             let own = Variable(slope.gradient)
-            return weight(of: slope.loss, among: norms, strength: slope.strength).map { scale(own, by: $0) } ?? own
+            return weight(of: slope.loss, among: norms).map { scale(own, by: $0) } ?? own
         }
         guard let first = weighted.first else { preconditionFailure("GradientShares: the student has no loss") }
         return (weighted.dropFirst().reduce(first) { add($0, $1) }.value, norms)
@@ -78,16 +82,15 @@ package struct GradientShares: Sendable {
 package struct Slope {
     let loss: StudentLoss
     var gradient: Tensor
-    var strength: Float = 1
 }
 
 extension Slope {
     /// That of a ``FurtherLoss``. The gradients of single images are shortened to ten times the median, since that of a logarithm has
     /// no bound.
-    package init(further loss: StudentLoss, _ gradient: Tensor, strength: Float) {
+    package init(further loss: StudentLoss, _ gradient: Tensor) {
         let norms = squaredNorms(gradient).map { Float($0.squareRoot()) }
         let most = 10 * norms.sorted()[norms.count / 2]
         let shortened = scale(Variable(gradient), bySample: norms.map { $0 > most ? most / $0 : 1 }).value
-        self.init(loss: loss, gradient: shortened, strength: strength)
+        self.init(loss: loss, gradient: shortened)
     }
 }

@@ -32,7 +32,7 @@ extension PartObservables {
 ///
 /// The hits of a detector's layers differ eight times as much as those of layers with one energy. In a unit for all sizes, a
 /// discriminator would hardly see what a student can get wrong.
-struct StandardParts: Sendable {
+struct StandardParts: Sendable, DiscriminatorView {
     private let observables: any PartObservables
     /// The observables of a part.
     private let count: Int
@@ -45,10 +45,12 @@ struct StandardParts: Sendable {
     private static let knotCount = 24
     /// No unit is below this share of the deviation over all sizes. An observable can be constant in small parts.
     private static let leastDeviation = 0.15
+    /// It blurs counts, whose steps the student's gradient cannot follow.
+    private static let noiseDeviation: Float = 0.1
 
     /// The numbers for a part. Zeros fill them up to a multiple of 16, which the fastest kernels need.
-    var width: Int { count + (-count & 15) }
-    var partCount: Int { observables.partCount }
+    var channelCount: Int { count + (-count & 15) }
+    var lattice: Lattice { Lattice(sizes: [observables.partCount]) }
 
     init(_ observables: any PartObservables, examples: Tensor, _ condition: Condition) {
         let values = (0..<condition.count).flatMap {
@@ -105,37 +107,19 @@ struct StandardParts: Sendable {
         return entries
     }
 
-    /// The rows `[N, parts, 1, width]` of examples, and the gradient by the examples for one by the rows.
-    func observe(_ examples: Tensor, _ condition: Condition) -> ObservedRows {
-        let (count, width, parts) = (count, width, partCount)
-        let rows = Tensor(repeating: 0, Shape(condition.count, parts, 1, width))
-        let observations = (0..<condition.count).map { n in
-            let own = observables.observeParts(examples.samples(n..<n + 1).elements, numbers: condition.numbers[n])
+    func callAsFunction(
+        _ examples: Variable, _ condition: Condition, choose: (ClosedRange<Int>, Int) -> Int, noise: (Shape) -> Variable
+    ) -> Variable {
+        let places = (0..<observables.partCount).flatMap { $0 * channelCount..<$0 * channelCount + count }
+        let rows = Observation.ofSamples(examples) { example, n in
+            let own = observables.observeParts(example, numbers: condition.numbers[n])
             let (means, factors) = (entries(of: means, for: own.values), entries(of: factors, for: own.values))
-            for part in 0..<parts {
-                let row = rows.pointer + (n * parts + part) * width
-                for column in 0..<count {
-                    row[column] =
-                        (own.values[part * count + column] - means[part * count + column])
-                        * factors[part * count + column]
-                }
+            var row = [Float](repeating: 0, count: observables.partCount * channelCount)
+            for (index, place) in places.enumerated() {
+                row[place] = (own.values[index] - means[index]) * factors[index]
             }
-            return (gradient: own.gradient, factors: factors)
+            return Observation(row) { slopes in own.gradient(zip(places, factors).map { slopes[$0] * $1 }) }
         }
-        return (
-            rows,
-            { byRows in
-                let (result, size) = (Tensor(uninitialized: examples.shape), examples.shape.countPerSample)
-                for (n, observation) in observations.enumerated() {
-                    var slopes = observation.factors
-                    for part in 0..<parts {
-                        let row = byRows.pointer + (n * parts + part) * width
-                        for column in 0..<count { slopes[part * count + column] *= row[column] }
-                    }
-                    (result.pointer + n * size).update(from: observation.gradient(slopes), count: size)
-                }
-                return result
-            }
-        )
+        return add(rows, scale(noise(rows.shape), by: Self.noiseDeviation))
     }
 }

@@ -1,34 +1,12 @@
 package import DMDTensors
 
-/// A loss of the student beside the two of the paper: a gradient at its samples, perhaps an update of its own, and a state.
+/// A loss of the student beside the two of the paper: a gradient at its samples, and perhaps an update of its own.
 ///
-/// ``GradientShares`` gives the gradient its size. All results must be functions of the ``Turn``, the weights and the state, so that
+/// ``GradientShares`` gives the gradient its size. All results must be functions of the ``Turn`` and the weights, so that
 /// they are the same on any rank and after a restart.
 package protocol FurtherLoss: AnyObject {
     /// The mean loss of the student's `samples`, and its gradient by them.
     func loss(of samples: Tensor, _ turn: Turn, critic: NetworkWeights) -> LossGradient
-
-    /// The part of its share that it has earned so far. By default it is 1.
-    var strength: Float { get }
-
-    /// Numbers by name that outlive a step. Checkpoints have them. The setter gets those of the whole stage. By default there
-    /// are none.
-    var state: [String: Double] { get set }
-
-    /// Follows each network's update, with the means over the whole batch of that network's metrics. So its own, `loss.NAME`, is in
-    /// only one of a step's calls. Only this may change its ``state``.
-    func didUpdate(metrics: [String: Double])
-}
-
-extension FurtherLoss {
-    package var strength: Float { 1 }
-
-    package var state: [String: Double] {
-        get { [:] }
-        set {}
-    }
-
-    package func didUpdate(metrics: [String: Double]) {}
 }
 
 /// A further loss with layers of its own, which are trained and saved with the critic. Their loss is its metric.
@@ -54,7 +32,7 @@ package struct SpoiltStatistics {
 /// A further loss as a configuration knows it.
 package struct FurtherLossKind: Sendable {
     /// Their gradients are added in this order.
-    package static let all: [Self] = [.observables, .coverage, .features, .detail]
+    package static let all: [Self] = [.features]
 
     package let name: StudentLoss
     /// The key of its share in the section `distil`, and the text of that key.
@@ -69,10 +47,10 @@ package struct LossInputs {
     package let seed: UInt64
     /// The classes and the numbers of a condition.
     package var labelCount = 0, numberCount = 0
-    /// The first is there if the configuration `usesObservables`, the second with a `featureShare`.
+    /// The first is there for the discriminator or the best student, the second with a `featureShare`.
     package var observables: RealObservables?, features: (any FrozenFeatures)?
-    /// It is there with a `detailShare`.
-    package var detail: DetailView?
+    /// What the ``Discriminator`` reads.
+    package var views: [any DiscriminatorView] = []
 
     package init(_ configuration: DistillationConfiguration, seed: UInt64) {
         (self.configuration, self.seed) = (configuration, seed)

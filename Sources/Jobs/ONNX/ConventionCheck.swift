@@ -223,7 +223,7 @@ extension RunConfiguration {
             let readable = kind is any ArrayKind ? [] : some.filter { (try? examples.examples([$0])) != nil }
             return ConventionCheck(
                 teacher: FrozenTeacher(denoiser: denoiser, weights: weights),
-                data: try examples.examples(readable.isEmpty ? some : readable), areOwn: data.fromTeacher
+                data: try examples.examples(readable.isEmpty ? some : readable), areOwn: distil.examplesAreSamples
             ).finding
         } catch {
             return Finding(.skipped, "teacher", "the teacher could not be tried: \(error)")

@@ -13,7 +13,7 @@ struct Finisher {
     /// The neighbourhoods of the pixels of each cell of 2 x 2, and the way from the cells' pixels back to a picture.
     private let neighbourhoods: Selection, pixels: Selection
     private let cellCounts: [Int]
-    /// From a cell's neighbourhoods to the values and differences that are read.
+    /// From a neighbourhood to the values and differences that are read.
     private let matrix: Tensor
     private let first: ConvolutionLayer, second: ConvolutionLayer, output: ConvolutionLayer
 
@@ -28,14 +28,14 @@ struct Finisher {
         guard network.finisherUnit > 0 else { return nil }
         let (unit, sigmaData) = (Float(network.finisherUnit), Float(network.sigmaData))
         (self.unit, preconditioning) = (unit, Preconditioning(sigmaData: sigmaData))
-        let (shape, size) = (network.exampleShape, Neighbourhood.count)
-        let neighbourhood = Neighbourhood(shape)
-        let counts = neighbourhood.sizes.map { ($0 + 1) / 2 }
+        let (shape, neighbourhood) = (network.exampleShape, Neighbourhood(network.exampleShape))
+        let size = neighbourhood.count
+        let counts = neighbourhood.lattice.sizes.map { ($0 + 1) / 2 }
         var read: [Int] = []
         for row in 0..<counts[0] {
             for column in 0..<counts[1] {
                 for (down, right) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
-                    read += neighbourhood.places(row: 2 * row + down, column: 2 * column + right)
+                    read += neighbourhood.places(at: [2 * row + down, 2 * column + right])
                 }
             }
         }
@@ -46,19 +46,12 @@ struct Finisher {
         cellCounts = counts
 
         var stencils: [[Float]] = [[1 / sigmaData, 0, 0, 0, 0]]
-        for gain in Self.gains { stencils += Neighbourhood.differences.map { $0.map { $0 * gain / unit } } }
+        for gain in Self.gains { stencils += neighbourhood.differences.map { $0.map { $0 * gain / unit } } }
         let outputs = 4 * neighbourhood.channelCount
-        let rows = (0..<outputs).flatMap { own in
-            stencils.map { weights in
-                var row = [Float](repeating: 0, count: outputs * size)
-                row.replaceSubrange(own * size..<(own + 1) * size, with: weights)
-                return row
-            }
-        }
-        matrix = rows.matrix
+        matrix = stencils.matrix
         let (name, channels) = ("model.finisher", Self.channels)
         first = ConvolutionLayer(
-            &layout, name + ".0", inputs: matrix.shape[0], outputs: channels, kernel: 1, isMatrix: true)
+            &layout, name + ".0", inputs: outputs * stencils.count, outputs: channels, kernel: 1, isMatrix: true)
         second = ConvolutionLayer(&layout, name + ".1", inputs: channels, outputs: channels, kernel: 3)
         output = ConvolutionLayer(
             &layout, name + ".2", inputs: channels, outputs: outputs, kernel: 3, startsAtZero: true)
@@ -70,10 +63,12 @@ struct Finisher {
         let (sigmas, c, count) = (noiseLevels.map { exp(4 * $0) }, preconditioning, x.shape[0])
         let denoised = blend(
             convert(x, to: .float32), sigmas.map { c.skip($0) / c.input($0) }, rough, sigmas.map(c.output))
-        let rows = reshape(neighbourhoods(denoised), Shape(count * cellCounts[0] * cellCounts[1], matrix.shape[1]))
+        let around = neighbourhoods(denoised)
+        let rows = reshape(around, Shape(around.value.count / matrix.shape[1], matrix.shape[1]))
         let bounded = logistic(linear(rows, weight: Variable(matrix), bias: nil))
         let centred = scale(add(bounded, Variable(Tensor(repeating: -0.5, bounded.shape))), by: 6)
-        let cells = reshape(centred, Shape(count, cellCounts[0], cellCounts[1], matrix.shape[0]))
+        let width = centred.value.count / cellCounts.reduce(count, *)
+        let cells = reshape(centred, Shape(count, cellCounts[0], cellCounts[1], width))
         let hidden = first(convert(cells, to: weights.precision), weights)
         let change = output(add(hidden, silu(second(silu(hidden), weights))), weights, as: .float32)
         return blend(

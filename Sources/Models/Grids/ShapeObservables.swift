@@ -1,7 +1,7 @@
 package import DMDDiffusion
 import DMDFiles
 
-/// The observables that any example has, by its shape alone. Those of a row are its numbers. Those of a series, a map or a
+/// The observables that any example has, by its shape alone. Those of a row are its numbers, as the networks and as people get them. Those of a series, a map or a
 /// volume are the ``StructureFunctions`` of each channel, and the correlations between channels.
 package struct ShapeObservables: ExampleObservables {
     /// From the networks' numbers to what people get, in units of its deviation. The gradient takes the opposite way.
@@ -14,6 +14,7 @@ package struct ShapeObservables: ExampleObservables {
     private let channels: [[Int]]
     private let decoding: Decoding?
     private let summary: ConditionSummary?
+    private let classEntryCount: Int
 
     package var describeCondition: Bool { summary != nil }
 
@@ -24,6 +25,7 @@ package struct ShapeObservables: ExampleObservables {
     package init(_ network: NetworkConfiguration, decoding: Decoding? = nil, sample: [[Float]] = []) {
         let shape = network.exampleShape
         let first = network.imageShape.count - shape.count
+        classEntryCount = network.classShares?.joined().count ?? 0
         (sizes, self.decoding, summary) = (
             shape.gridSizes, decoding, network.conditionArrays.map(ConditionSummary.init)
         )
@@ -42,8 +44,17 @@ package struct ShapeObservables: ExampleObservables {
 
     package func decoded(_ example: [Float]) -> Observation { decoding?(example) ?? Observation(example) { $0 } }
 
+    /// The gradient leaves classes alone. Between two of them it means nothing, and would spoil the student's numbers.
+    private func observe(row: [Float]) -> Observation {
+        let decoded = decoding?(row)
+        return Observation(row + (decoded?.values ?? [])) { slopes in
+            let further = decoded?.gradient(Array(slopes[row.count...]))
+            return row.indices.map { $0 < row.count - classEntryCount ? slopes[$0] + (further?[$0] ?? 0) : 0 }
+        }
+    }
+
     private func observe(alone example: [Float]) -> Observation {
-        guard !functions.isEmpty else { return Observation(example) { $0 } }
+        guard !functions.isEmpty else { return observe(row: example) }
         let decoded = decoded(example)
         var record = StructureFunctions.Record()
         let fields = channels.map { record.field($0.map { decoded.values[$0] }, sizes: sizes) }

@@ -100,7 +100,6 @@ package struct ToolDescription: Sendable {
 
     package static let doctor = Self("doctor", "Check data, teacher, memory and disk before a run.")
     package static let plan = Self("plan", "Predict the memory and time that a run needs.")
-    package static let calibrate = Self("calibrate", "Find a good value for distil.ganWeight.")
     package static let sample = Self("sample", "Generate images from prompts, or samples from the student of a run.")
     package static let serve = Self("serve", "Serve a web page that generates images from prompts.")
     package static let bench = Self("bench", "Run benchmarks.")

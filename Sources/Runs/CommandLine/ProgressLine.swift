@@ -50,9 +50,8 @@ package enum ProgressLine {
         return (rate > 0 ? [images] : []) + (status.etaSeconds.map { ["ETA \(shortDuration(seconds: $0))"] } ?? [])
     }
 
-    /// People would take `loss.coverage` for the verdict's coverage, of which more is better.
     private static func losses(_ status: RunStatus) -> [String] {
-        status.losses.filter { $0.key.hasPrefix("loss.") && $0.key != "loss.coverage" }.sorted { $0.key < $1.key }
+        status.losses.filter { $0.key.hasPrefix("loss.") }.sorted { $0.key < $1.key }
             .map { "\($0.key.dropFirst("loss.".count)) \(String(format: "%.3g", $0.value))" }
     }
 }

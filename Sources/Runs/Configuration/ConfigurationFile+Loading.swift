@@ -120,6 +120,7 @@ extension ConfigurationFile {
     }
 
     private static func unknownKeyProblem(_ key: String) -> String {
+        if let cure = FormatVersion.cure(ofRemovedKey: key) { return "is gone since 2.0.0; \(cure)" }
         let section = String(key.prefix { $0 != "." })
         let siblings = schema.filter { $0.section == section }
         if let suggestion = nearest(to: key, among: schema.map(\.name)) {

@@ -58,16 +58,6 @@ extension ConfigurationRule where Value == [Int] {
 }
 
 extension ConfigurationRule where Value == [Double] {
-    /// Decays of moving averages, all different.
-    package static var decays: Self {
-        Self("all different, each from 0 to less than 1") { list in
-            if let problem = list.lazy.compactMap({ ConfigurationRule<Double>.belowOne.problem($0) }).first {
-                return problem
-            }
-            return list.enumerated().first { list[..<$0].contains($1) }.map { "\($1.yaml) is given twice" }
-        }
-    }
-
     /// Two ends of a range, or nothing.
     package static var range: Self {
         Self("empty, or two numbers of which the second is greater") { list in

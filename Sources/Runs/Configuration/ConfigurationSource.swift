@@ -86,7 +86,7 @@ struct ConfigurationSource {
     /// Nil if the file was written by hand and names none.
     var version: FormatVersion? { FormatVersion(ofSettings: settings) }
 
-    /// Gives keys today's names, and omitted keys the values that they had in the returned version. That is the file's own, or else
+    /// Gives keys today's names and meanings, and omitted keys the values that they had in the returned version. That is the file's own, or else
     /// that of the run which it continues.
     mutating func convert(continuesRun: Bool) throws(ConfigurationError) -> FormatVersion {
         let version = self.version ?? (continuesRun ? FormatVersion(ofRunIn: folder) : nil) ?? .current
@@ -96,7 +96,15 @@ struct ConfigurationSource {
                 reason: "\(FormatVersion.key) is \(version), this one knows \(FormatVersion.current)")
         }
         entries = entries.map { (FormatVersion.name(ofKey: $0.key), $0.entry) }
-        for (key, yaml) in version.defaults(beside: settings).sorted(by: <) {
+        let typed = Set(entries.filter(\.entry.isOverride).map(\.key))
+        let replacements = version.replacements(in: settings).filter { !typed.contains($0.key) }
+        // Whoever begins a run with a key that is gone is told what to do.
+        entries.removeAll {
+            replacements[$0.key] != nil || version != .current && FormatVersion.cure(ofRemovedKey: $0.key) != nil
+        }
+        for (key, yaml) in version.defaults(beside: settings).merging(replacements, uniquingKeysWith: { $1 }).sorted(
+            by: <)
+        {
             entries.append((key, Entry(node: Node(yaml, .implicit, .plain), location: fileName)))
         }
         return version

@@ -70,10 +70,6 @@ package struct RunSettings: RunnableConfiguration {
                 "seconds that new slots must stay available before the run restarts on them"),
             ConfigurationKey("launch.threadsPerRank", \.launch.threadsPerRank, .atLeast(1), "threads per rank"),
             ConfigurationKey(
-                "launch.measuresKernels", \.launch.measuresKernels, .any,
-                "true = time several implementations of each 3x3 convolution at the first start, and record the "
-                    + "fastest in kernels.json; two runs may then differ in rounding"),
-            ConfigurationKey(
                 "launch.memoryGiB", \.launch.memoryGiB, .within(0...1e6),
                 "memory limit for all ranks of a machine together, in GiB; 0 = all its memory"),
             ConfigurationKey("launch.mpirun", \.launch.mpirun, .notEmpty, "mpirun program, as a name or path"),
@@ -217,7 +213,6 @@ package struct LaunchConfiguration: Sendable, Equatable {
     package var device = "cpu"
     package var deviceMemoryShare = 0.9
     package var reduction = ReductionMode.stable
-    package var measuresKernels = false
 
     package init() {}
 

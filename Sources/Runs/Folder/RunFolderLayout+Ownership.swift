@@ -52,7 +52,7 @@ extension RunFolderLayout {
         let run = RunFolderLayout("")
         let paths = [
             run.configuration, run.choices, run.budget, run.journal, run.journal + "-journal", run.evaluation,
-            run.evaluationTable, run.report, run.realExamples, run.network, run.kernels, run.graph, run.classes,
+            run.evaluationTable, run.report, run.realExamples, run.network, run.graph, run.classes,
             run.dataFiles, run.coordinatorAddress, run.job, run.latents, run.nodeCheckpoints, run.ownKeys, run.programs,
             run.batches,
         ]

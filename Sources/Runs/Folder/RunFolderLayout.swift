@@ -55,8 +55,6 @@ package struct RunFolderLayout: Sendable, Equatable {
     package var batches: String { path + "/batches.json" }
     /// The shape of the networks.
     package var network: String { path + "/network.json" }
-    /// The methods of the convolutions, if they were chosen by measurement.
-    package var kernels: String { path + "/kernels.json" }
     /// The copy of a small file that the run names.
     package func copy(_ name: String) -> String { path + "/" + name }
     static let copyNames = [

@@ -42,8 +42,8 @@ package final class NetworkOptimizer {
     package let firstMoment: OwnedValues, secondMoment: OwnedValues
     /// The moving average of the weights, which is the network to use in the end; nil if none is kept.
     package let average: OwnedValues?
-    /// More averages, and the share of each that is kept at an update.
-    package let furtherAverages: [(decay: Double, values: OwnedValues)]
+    /// A second average, and the share of it that is kept at an update.
+    package let furtherAverage: (decay: Double, values: OwnedValues)?
     /// The updates done so far.
     package var updateCount = 0
 
@@ -52,7 +52,7 @@ package final class NetworkOptimizer {
     /// Traps: if a network on a device has an owner.
     package init(
         _ weights: NetworkWeights, _ configuration: AdamWConfiguration, keepsAverage: Bool,
-        furtherDecays: [Double] = [], owner: Owner? = nil
+        furtherDecay: Double? = nil, owner: Owner? = nil
     ) {
         precondition(owner == nil || weights.device == nil, "NetworkOptimizer: a device holds whole vectors")
         let usesMuon = configuration.matrices == .muon
@@ -79,7 +79,7 @@ package final class NetworkOptimizer {
         computed = OwnedValues(weights)
         master = rounds ? zeros() : computed
         (firstMoment, secondMoment, average) = (zeros(), zeros(), keepsAverage ? copy() : nil)
-        furtherAverages = furtherDecays.map { ($0, copy()) }
+        furtherAverage = furtherDecay.map { ($0, copy()) }
         takeOverWeights()
     }
 
@@ -149,12 +149,12 @@ package final class NetworkOptimizer {
                 secondMoment: secondMoment[part],
                 average: average?[part], averageKeep: averageKeep,
                 in: trained.map { $0.lowerBound - part.lowerBound..<$0.upperBound - part.lowerBound }, step)
-            for (decay, values) in furtherAverages {
+            if let (decay, values) = furtherAverage {
                 arithmetic.move(values[part], towards: master[part], keep: Float(decay))
             }
             rounding?.round(part, of: master, into: computed)
         }
-        for values in [computed, master, average] + furtherAverages.map(\.values) { values?.whole?.removePackedForms() }
+        for values in [computed, master, average, furtherAverage?.values] { values?.whole?.removePackedForms() }
         return norm
     }
 

@@ -161,7 +161,7 @@ package final class EvaluationStage {
             run.hasCategories = hasCategories
             run.teacherIsGiven = configuration.teacher.isGiven
             run.samplesAreGiven = !configuration.teacher.samples.isEmpty
-            run.dataAreSamples = configuration.data.fromTeacher
+            run.dataAreSamples = configuration.distil.examplesAreSamples
             run.isGuided = configuration.distil.teacherGuidance > 1
             let earlier = EarlierVerdicts(reading: folder.keptRuns.map { ($0.path, $0.evaluation) })
             result.fields["verdict"] = verdicts

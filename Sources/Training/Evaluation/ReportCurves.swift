@@ -26,7 +26,7 @@ enum ReportCurves {
             scale: .logarithmic, series: [("loss.features", "divergence")]),
         Plan(
             title: "Distillation: critic's losses", stage: "distil", scale: .logarithmic,
-            series: [("loss.denoising", "denoising"), ("loss.head", "head")]),
+            series: [("loss.denoising", "denoising"), ("loss.head", "head"), ("loss.discriminator", "discriminator")]),
         Plan(
             title: "Distillation: the head's mean logits", stage: "distil", scale: .linear,
             series: [("logit.real", "real images"), ("logit.generated", "generated images")]),

@@ -94,13 +94,19 @@ package struct StageState {
         let (checkpoint, folder, readers) = found
         let vectors = networks.flatMap { $0.vectors(weights: $0.optimizer.computed) }
         var tensors = vectors.flatMap { vector in vector.tensors(vector.layout.entries.indices).map { ($0, vector) } }
-        // No sample depends on a discriminator, and it learns quickly. So one whose layers have changed begins anew.
-        let heads = Part.allCases.map { "critic.\($0.rawValue)head." }
-        func isOfHead(_ name: String) -> Bool { heads.contains(where: name.hasPrefix) }
-        if tensors.contains(where: { checkpoint.manifest.tensors[$0.0.name]?.shape != $0.0.shape }) {
-            tensors.removeAll { isOfHead($0.0.name) }
+        func isStored(_ tensor: NamedTensor<Range<Int>>) -> Bool {
+            checkpoint.manifest.tensors[tensor.name]?.shape == tensor.shape
         }
-        try checkpoint.checkFits(tensors.map(\.0), isSpare: isOfHead)
+        // No sample depends on what the critic has beside its denoiser, and it learns quickly. So layers that have changed begin anew.
+        let added = Part.allCases.flatMap { part in ["head.", "call."].map { "critic." + part.rawValue + $0 } }
+        tensors.removeAll { !isStored($0.0) && added.contains(where: $0.0.name.hasPrefix) }
+        let chosen = [Part.best.rawValue, Self.furtherAveragePrefix].map { "student." + $0 }
+        if tensors.contains(where: { !isStored($0.0) && chosen.contains(where: $0.0.name.hasPrefix) }) {
+            throw CheckpointError.mismatch(
+                path: folder,
+                reason: "the distillation has not kept the student that evaluate.student names; use average")
+        }
+        try checkpoint.checkFits(tensors.map(\.0)) { (added + chosen).contains(where: $0.hasPrefix) }
         var files: [String: SafetensorsFile] = [:]
         for (name, reader) in readers where reader == communicator.rank {
             files[name] = try SafetensorsFile(path: folder + "/" + name)
@@ -194,7 +200,9 @@ extension TrainedNetwork {
             parts.prefix(optimizer.configuration.addsGradient ? 1 : .max).compactMap { part, values in
                 values.map { (part.rawValue, $0) }
             }
-            + optimizer.furtherAverages.map { (StageState.prefix(furtherDecay: $0.decay), $0.values) }
+            + [optimizer.furtherAverage].compactMap(\.self).map {
+                (StageState.prefix(furtherDecay: $0.decay), $0.values)
+            }
         return named.map { StageState.Vector(prefix: "\(name).\($0)", optimizer: optimizer, values: $1) }
     }
 

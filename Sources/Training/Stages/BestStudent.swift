@@ -22,7 +22,7 @@ package final class BestStudent {
     private let observables: RealObservables
     private let real: Tensor, condition: Condition
     /// The term that ``energyDistance(_:to:)`` leaves out.
-    private let distanceWithinData: Float
+    private let distanceWithinData: Double
     /// The real examples of a duel, and the conditions of their ensembles; nil if there is none.
     private let duel: (real: [[Float]], condition: Condition)?
     private let ranks: SharedWork
@@ -34,7 +34,7 @@ package final class BestStudent {
 
     /// The training examples that students are compared with. Half are left for the verdict, in case that none are held out.
     package static func choosingExamples(of examples: TrainingExamples, _ settings: RunConfiguration) -> [Int] {
-        guard settings.distil.keepsBest else { return [] }
+        guard settings.keepsBestStudent else { return [] }
         return examples.indices(0..<min(sampleCount(examples, settings), max(2, examples.count / 2)))
     }
 
@@ -73,9 +73,9 @@ package final class BestStudent {
                 Self.duelled(observables.values(of: examples, known), observables),
                 learnt.gather(chosen.flatMap { repeatElement($0, count: Self.duelMembers) }).condition
             ) : nil
-        real = observables.withDecorrelated(observables.rows(of: examples, known))
+        real = observables.withDecorrelated(Variable(observables.rows(of: examples, known))).value
         // Against themselves, the N rows have 2 d (N - 1) / N - d, where d is that term.
-        distanceWithinData = energyDistance(real, to: real).loss / max(0.5, 1 - 2 / Float(real.shape[0]))
+        distanceWithinData = energyDistance(real, to: real) / max(0.5, 1 - 2 / Double(real.shape[0]))
         condition = try learnt.condition(ofSamples: Array(0..<count))
         (self.stage, self.observables, self.ranks, seenUpdates) = (stage, observables, ranks, stage.studentUpdates)
         interval = max(1, settings.distil.studentUpdates / Self.comparisons)
@@ -98,14 +98,14 @@ package final class BestStudent {
             }
         }
         let drawn = try values(of: stage.average, for: [condition, duel?.condition].compactMap(\.self))
-        let rows = observables.withDecorrelated(observables.rows(values: drawn[0], condition))
+        let rows = observables.withDecorrelated(Variable(observables.rows(values: drawn[0], condition))).value
         let size = condition.count / Self.groups
         let distances = (0..<Self.groups).map {
-            Double(energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: real).loss)
+            energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: real)
         }
         let mean = distances.reduce(0, +) / Double(Self.groups)
         let variance = distances.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(Self.groups - 1)
-        var figures = [Float(mean) - distanceWithinData, Float((variance / Double(Self.groups)).squareRoot())]
+        var figures = [Float(mean - distanceWithinData), Float((variance / Double(Self.groups)).squareRoot())]
         if let duel, let best = stage.best {
             let result = ConditionalDuel(
                 real: duel.real, holder: Self.duelled(try values(of: best, for: [duel.condition])[0], observables),

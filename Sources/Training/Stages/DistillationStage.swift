@@ -86,7 +86,6 @@ package final class DistillationStage: TrainingStage {
         optimizer.matrices = configuration.optimizer
         optimizer.beta1 = Float(configuration.beta1)
         optimizer.beta2 = Float(configuration.beta2)
-        optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
         // Where features lead, the checks of health would take the teacher's growing error for a collapse.
         let followsTeacher = !configuration.featuresLead || configuration.ratio == .automatic
@@ -94,14 +93,16 @@ package final class DistillationStage: TrainingStage {
         observed =
             [.brightness, .dataBrightness, .brightnessSquare, .dataBrightnessSquare, .contrast, .dataContrast]
             + (configuration.matchingWeight > 0 ? errors + [.matchingGradient] : [])
-            + (configuration.usesGAN ? [.ganGradient] : [])
+            + (configuration.usesHead ? [.ganGradient] : [])
         var owner = owner
         // The critic is pulled on every rank, so all need the exact weights of both networks.
-        if configuration.criticPull > 0 { owner?.roundedPrecision = nil }
+        let pull = configuration.criticPull(for: denoiser.preconditioning.prediction)
+        if pull != nil { owner?.roundedPrecision = nil }
+        let furtherDecay: Double? = if case .furtherAverage(let decay) = evaluated { decay } else { nil }
         let student = NetworkOptimizer(
             start?.copied(precision: precision.student)
                 ?? step.critic.studentWeights(from: trained, precision: precision.student, seed: seed),
-            optimizer, keepsAverage: true, furtherDecays: configuration.emaFurtherDecays, owner: owner)
+            optimizer, keepsAverage: true, furtherDecay: furtherDecay, owner: owner)
         let critic = NetworkOptimizer(
             step.critic.weights(from: trained, precision: precision.critic, seed: seed), optimizer,
             keepsAverage: false, owner: owner)
@@ -112,9 +113,9 @@ package final class DistillationStage: TrainingStage {
             TrainedNetwork(
                 name: "student", optimizer: student,
                 learningRate: configuration.studentLearningRateSchedule,
-                averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp,
-                best: configuration.keepsBest ? student.newVector() : nil,
-                follower: configuration.criticPull > 0 ? (weights.critic, Float(configuration.criticPull)) : nil,
+                averageKeep: Float(configuration.emaDecay),
+                best: evaluated == .best ? student.newVector() : nil,
+                follower: pull.map { (critic.weights, $0) },
                 metricNames: [StudentLoss.matching, .gan].map(\.metric)
                     + (regression == nil ? [] : [Self.regressionLoss])
                     + observed.map(\.rawValue) + shares.losses.map(\.normName) + furtherMetrics(ofHeads: false)),
@@ -124,7 +125,7 @@ package final class DistillationStage: TrainingStage {
                 // The ratio can change, so the number of critic updates is not known in advance.
                 decayPace: student, averageKeep: 0,
                 metricNames: [Self.denoisingLoss] + furtherMetrics(ofHeads: true)
-                    + (configuration.usesGAN
+                    + (configuration.usesHead
                         ? [StudentMetric.headLoss, .realLogit, .generatedLogit].map(\.rawValue) : [])),
         ]
         networks =
@@ -162,8 +163,6 @@ package final class DistillationStage: TrainingStage {
     }
 
     /// The result of the run: the set of the student's weights that is evaluated.
-    ///
-    /// Traps: if no average has that decay.
     package var result: OwnedValues {
         let student = networks[Self.student].optimizer
         let weights =
@@ -171,7 +170,7 @@ package final class DistillationStage: TrainingStage {
             case .average: student.average
             case .best: best
             case .raw: student.master
-            case .furtherAverage(let decay): student.furtherAverages.first { $0.decay == decay }?.values
+            case .furtherAverage: student.furtherAverage?.values
             }
         guard let weights else { preconditionFailure("DistillationStage: the student has no \(evaluated)") }
         return weights
@@ -207,17 +206,18 @@ package final class DistillationStage: TrainingStage {
         let turn = microbatch.turn
         let (draws, call) = (turn.draws, turn.draws.student.call)
         var metrics: [String: Float] = [:]
+        var deception: Float = 0
         let result = step.studentGradient(draws, weights, shares: shares, gradient: gradient, isLast: regression == nil)
         { images in
             further.map { name, loss in
                 let own = loss.loss(of: images, turn, critic: weights.critic)
-                if !(loss is any LossWithHead) { metrics[name.metric] = own.loss }
-                return Slope(further: name, own.gradient, strength: loss.strength)
+                if loss is any LossWithHead { deception += own.loss } else { metrics[name.metric] = own.loss }
+                return Slope(further: name, own.gradient)
             }
         }
         microbatch.images = result.images
         metrics[StudentLoss.matching.metric] = result.matching?.loss ?? 0
-        metrics[StudentLoss.gan.metric] = result.adversarialLoss ?? 0
+        metrics[StudentLoss.gan.metric] = result.adversarialLoss ?? deception
         metrics[Self.regressionLoss] = try regression?.accumulate(
             step.sampler, weights.student, update: studentUpdates, microbatch: turn.firstSample / microbatchSize,
             weight: Float(configuration.regressionWeight), gradient: gradient)
@@ -264,7 +264,6 @@ package final class DistillationStage: TrainingStage {
     }
 
     package func didUpdate(network: Int, metrics: [String: Double]) {
-        for (_, loss) in further { loss.didUpdate(metrics: metrics) }
         guard network == Self.student else { return }
         for loss in shares.losses { shares.note(metrics[loss.normName] ?? 0, of: loss) }
     }
@@ -275,13 +274,10 @@ package final class DistillationStage: TrainingStage {
             (state["best.distance"], state["best.updates"], state["best.excess"]) = (
                 leastDistance, bestUpdates, bestExcess
             )
-            return further.reduce(state) {
-                $0.merging($1.loss.state) { _, _ in preconditionFailure("two states have one name") }
-            }
+            return state
         }
         set {
             for loss in shares.losses { shares.norms[loss] = newValue[loss.normName] }
-            for (_, loss) in further { loss.state = newValue }
             (leastDistance, bestUpdates, bestExcess) = (
                 newValue["best.distance"], newValue["best.updates"], newValue["best.excess"]
             )

@@ -27,7 +27,7 @@ package final class ImitationStage: TrainingStage {
         data: TrainingExamples, seed: UInt64, owner: Owner?
     ) {
         let (settings, distil) = (configuration.imitate, configuration.distil)
-        (goal, checkpointInterval) = (.steps(count: settings.steps), settings.checkpointEverySteps)
+        (goal, checkpointInterval) = (.steps(count: settings.steps), distil.checkpointEverySteps)
         (microbatches, batch) = (distil.microbatches, distil.batch)
         let step = DistillationStep(denoiser, distil)
         (self.data, sampler) = (data, step.sampler)
@@ -46,7 +46,7 @@ package final class ImitationStage: TrainingStage {
             data: data, noise: RandomStream(seed: seed, purpose: .imitationNoise),
             schedule: configuration.imitationSchedule,
             distance: distance,
-            settings: distil, clipsSamples: settings.clipsSamples)
+            settings: distil)
         var optimizer = AdamWConfiguration()
         (optimizer.matrices, optimizer.beta2) = (distil.optimizer, 0.99)
         optimizer.maxGradientNorm = Float(distil.maxGradientNorm)

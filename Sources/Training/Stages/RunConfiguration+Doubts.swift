@@ -23,12 +23,12 @@ extension RunConfiguration {
 
     private var laterCallDoubt: (fact: String, advice: String)? {
         let highest = Double(network.noiseSchedule.sigma(distil.maxIndex))
-        guard distil.trainedCalls == .all, distil.earlierCallLevels == .fromNextCall,
+        guard distil.trainedCalls == .all, distil.recipe != .paper,
             let next = distil.studentSigmas.dropFirst().first, next >= highest
         else { return nil }
         return (
             "the student's first call is matched at one noise level only, because distil.maxIndex, \(NumberText.figure(highest)), is below the second call's",
-            "raise distil.maxIndex, or set distil.earlierCallLevels to all"
+            "raise distil.maxIndex"
         )
     }
 
@@ -39,24 +39,25 @@ extension RunConfiguration {
 
     private var teacherAverageDoubt: (fact: String, advice: String)? {
         let share = pow(teacher.emaDecay, Double(teacher.steps))
-        guard !teacher.isGiven, !teacher.emaRamp, teacher.steps >= Self.fewestTeacherSteps, share > Self.harmfulShare
+        guard !teacher.isGiven, teacher.emaDecay < 1, teacher.steps >= Self.fewestTeacherSteps,
+            share > Self.harmfulShare
         else { return nil }
         return (
             "after \(NumberText.count(teacher.steps)) steps, the teacher's moving average is \(Int((100 * share).rounded()))% untrained weights",
-            "set teacher.emaHalfLifeImages to \(teacher.steps * teacher.batch / 10) or less"
+            "set teacher.emaHalfLifeImages to 0"
         )
     }
 
     private var studentAverageDoubt: (fact: String, advice: String)? {
         let (updates, share) = (distil.studentUpdates, pow(distil.emaDecay, Double(distil.studentUpdates)))
-        guard evaluate.student == .average, !distil.emaRamp, updates >= Self.fewestStudentUpdates,
+        guard evaluate.student == .average, distil.emaDecay < 1, updates >= Self.fewestStudentUpdates,
             share > Self.harmfulShare
         else {
             return nil
         }
         return (
             "after \(NumberText.count(updates)) updates, the student's moving average is \(Int((100 * share).rounded()))% undistilled weights",
-            "set distil.emaDecay to \(NumberText.share(1 - max(0.001, 7 / Double(updates)))) or less, or evaluate.student to raw"
+            "set distil.emaDecay to 1"
         )
     }
 }

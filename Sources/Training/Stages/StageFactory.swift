@@ -4,13 +4,14 @@ import DMDCoordination
 package import DMDDatasets
 package import DMDDiffusion
 import DMDEvaluation
+import DMDFiles
 import DMDModels
 import DMDONNX
 import DMDPublished
 import DMDRuns
 package import DMDTensors
 
-/// Makes the stages of a configuration. Runs, calibrations, benchmarks and forecasts all get theirs here, so they cannot differ.
+/// Makes the stages of a configuration. Runs, benchmarks and forecasts all get theirs here, so they cannot differ.
 package struct StageFactory {
     package let denoiser: Denoiser
     private let kind: any DataKind
@@ -32,7 +33,6 @@ package struct StageFactory {
     package var observables: (any ExampleObservables)?
 
     private var seed: UInt64 { configuration.run.seed }
-    private var studentSeed: UInt64 { configuration.distil.seed == 0 ? seed : configuration.distil.seed }
 
     /// A run passes the result of ``describedForClusters(_:)``, which a timing can do without.
     package func teacher(_ examples: any ExampleSource, described: [[Float]] = []) -> TeacherStage {
@@ -68,39 +68,35 @@ package struct StageFactory {
     package func imitation(of trained: NetworkWeights, _ examples: any ExampleSource) -> ImitationStage {
         ImitationStage(
             configuration, denoiser: denoiser, trained: trained, precision: precision.student,
-            data: TrainingExamples(examples, seed: studentSeed), seed: studentSeed, owner: owner)
+            data: TrainingExamples(examples, seed: seed), seed: seed, owner: owner)
     }
 
-    /// `start` is the result of ``imitation(of:_:)``, if the run has that stage. `distance` is that of the regression loss.
+    /// `start` is the result of ``imitation(of:_:)``, if the run has that stage.
     ///
     /// Throws: if the data cannot be read.
     package func distillation(
-        of trained: NetworkWeights, from start: NetworkWeights? = nil, _ examples: any ExampleSource,
-        distance: @escaping SampleDistance = meanSquaredDistance
+        of trained: NetworkWeights, from start: NetworkWeights? = nil, _ examples: any ExampleSource
     ) throws -> DistillationStage {
-        let data = TrainingExamples(examples, seed: studentSeed)
-        var inputs = LossInputs(configuration.distil, seed: studentSeed)
+        let data = TrainingExamples(examples, seed: seed)
+        var inputs = LossInputs(configuration.distil, seed: seed)
         (inputs.labelCount, inputs.numberCount) = (configuration.network.labelCount, configuration.network.numberCount)
-        if configuration.distil.usesObservables || configuration.distil.keepsBest {
+        let readsData = configuration.distil.usesGAN && !configuration.distil.usesHead
+        if readsData || configuration.keepsBestStudent {
             inputs.observables = try realObservables(data, teacher: trained)
         }
+        if readsData, let observables = inputs.observables { inputs.views = try views(data, observables) }
         if configuration.distil.featureShare > 0 { inputs.features = try features(data) }
-        if configuration.distil.detailShare > 0 {
-            let sample = try data.sample(mostValues: 1 << 18).batch.examples
-            inputs.detail = DetailView(configuration.network.exampleShape, sample: sample, decode: decoding(data))
-        }
         let regression = configuration.regressionSchedule.map {
             TeacherPairs(
                 teacher: FrozenTeacher(configuration.distil, denoiser: denoiser, trained: trained),
                 sampler: configuration.pairSampler, data: data,
-                noise: RandomStream(seed: studentSeed, purpose: .regressionNoise),
-                schedule: $0, distance: distance, settings: configuration.distil,
-                clipsSamples: configuration.imitate.clipsSamples)
+                noise: RandomStream(seed: seed, purpose: .regressionNoise),
+                schedule: $0, distance: meanSquaredDistance, settings: configuration.distil)
         }
         return DistillationStage(
             configuration.distil, denoiser: denoiser, trained: trained, start: start, precision: precision,
             classes: configuration.network.trainedLabelCount, data: data, regression: regression, inputs: inputs,
-            evaluated: configuration.evaluate.student, seed: studentSeed, owner: owner)
+            evaluated: configuration.evaluate.student, seed: seed, owner: owner)
     }
 
     /// The student's start, trained in this process and in memory. Nil if the run has no stage `imitate`.
@@ -125,6 +121,21 @@ package struct StageFactory {
     private func decoding(_ data: TrainingExamples) -> (Variable) -> Variable {
         let observables = observables ?? kind.observables(of: data.source, sample: [])
         return { Observation.ofSamples($0) { example, _ in observables.decoded(example) } }
+    }
+
+    /// A cell of the discriminator reads 4 cells along each axis.
+    private static let mostAxesOfDetail = 3
+
+    /// Detail is local, so the observables stand for the whole example and its condition. Where features lead, these see the whole.
+    private func views(_ data: TrainingExamples, _ observables: RealObservables) throws -> [any DiscriminatorView] {
+        if let parts = observables.viewOfParts { return [parts] }
+        let (network, shape) = (configuration.network, configuration.network.exampleShape)
+        // Numbers that a transform puts before the array lie on no grid.
+        guard (1...Self.mostAxesOfDetail).contains(shape.gridSizes.count), shape.count == network.imageShape.count
+        else { return [observables] }
+        let detail = DetailView(
+            shape, sample: try data.sample(mostValues: 1 << 18).batch.examples, decode: decoding(data))
+        return configuration.distil.featuresLead && network.numberCount == 0 ? [detail] : [observables, detail]
     }
 
     private func features(_ data: TrainingExamples) throws -> any FrozenFeatures {

@@ -13,12 +13,9 @@ package struct StagePlan: Sendable, Equatable {
     package init(_ kind: any DataKind, upTo last: RunStage? = nil) {
         let configuration = kind.configuration
         let isProbe = configuration.run.stopAfter > 0
-        let regresses = configuration.distil.regressionWeight > 0
-        let measures = !isProbe && kind.hasClassifier
-        let needsClassifier = measures || regresses && configuration.distil.regressionDistance == .features
         var stages: [RunStage] = kind.isPrepared ? [.prepare] : []
         if !configuration.teacher.isGiven { stages.append(.teacher) }
-        if needsClassifier { stages.append(.classifier) }
+        if !isProbe && kind.hasClassifier { stages.append(.classifier) }
         if configuration.imitate.steps > 0 { stages.append(.imitate) }
         stages.append(.distil)
         if !isProbe { stages.append(.evaluate) }

@@ -18,7 +18,6 @@ package struct TeacherPairs {
     let schedule: PairSchedule
     let distance: SampleDistance
     let settings: DistillationConfiguration
-    let clipsSamples: Bool
     /// The pairs in use, by their first sample.
     private(set) var kept: [Int: NoiseSamplePairs] = [:]
 
@@ -50,7 +49,8 @@ package struct TeacherPairs {
             sampler?.sample(
                 teacher.denoiser, teacher.weights, noise: input, condition: condition, stops: call > 0 ? [sigma] : []
             ) { input = $0 } ?? real
-        let targets = clipsSamples ? teacher.clipped(made, condition) : made
+        // A target beyond the student's range is never reached, so it would push the weights outwards without end.
+        let targets = teacher.clipped(made, condition)
         return NoiseSamplePairs(call: call, noise: input, images: targets, condition: condition)
     }
 }

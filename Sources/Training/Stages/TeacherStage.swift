@@ -30,7 +30,6 @@ package final class TeacherStage: TrainingStage {
         checkpointInterval = configuration.checkpointEverySteps
         var optimizer = AdamWConfiguration()
         optimizer.matrices = configuration.optimizer
-        optimizer.weightDecay = Float(configuration.weightDecay)
         optimizer.maxGradientNorm = Float(configuration.maxGradientNorm)
         let weights = NetworkWeights(denoiser.layout, precision: precision, seed: seed)
         if !described.isEmpty { denoiser.clusters?.fit(described, in: weights) }
@@ -39,7 +38,7 @@ package final class TeacherStage: TrainingStage {
                 name: "teacher",
                 optimizer: NetworkOptimizer(weights, optimizer, keepsAverage: true, owner: owner),
                 learningRate: configuration.learningRateSchedule,
-                averageKeep: Float(configuration.emaDecay), rampsAverage: configuration.emaRamp, metricNames: ["loss"])
+                averageKeep: Float(configuration.emaDecay), metricNames: ["loss"])
         ]
     }
 

@@ -12,10 +12,8 @@ package struct TrainedNetwork {
     /// The optimiser whose updates set the decay of the learning rate. Nil means the network's own. Another one is
     /// needed if the number of the network's updates is not known in advance.
     package var decayPace: NetworkOptimizer?
-    /// The share of the moving average kept at an update.
+    /// The share of the moving average kept at an update; 1 for the ramp of ``nextAverageKeep``.
     package let averageKeep: Float
-    /// True if less is kept while the updates are few: see ``nextAverageKeep``.
-    var rampsAverage = false
     /// A set of its weights that the stage has chosen to keep. Checkpoints have it.
     var best: OwnedValues?
     /// Another network that moves a share of the way to this one after each update.
@@ -32,7 +30,7 @@ package struct TrainedNetwork {
     ///
     /// Formula of the ramp at update t: (1 - 1/t)^18, the power function whose width is 5% of the updates (Karras et al. 2024).
     var nextAverageKeep: Float {
-        rampsAverage ? min(averageKeep, Float(pow(1 - 1 / Double(optimizer.updateCount + 1), 18))) : averageKeep
+        averageKeep == 1 ? Float(pow(1 - 1 / Double(optimizer.updateCount + 1), 18)) : averageKeep
     }
 
     /// The values of a microbatch's metrics in the order of their names.

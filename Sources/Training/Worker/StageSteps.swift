@@ -29,7 +29,6 @@ package final class StageSteps {
     package private(set) var microbatchSeconds = 0.0
     /// What all learning rates are multiplied by.
     package var rateFactor: Float = 1
-    private let flushesSubnormals: Bool
     /// The metrics of each update of this step that is complete.
     private var completed: [Metrics] = []
     /// The networks whose new weights have not arrived yet.
@@ -41,7 +40,7 @@ package final class StageSteps {
         let networks = stage.networks.map {
             SummedNetwork($0.optimizer, rankCount: link.machines.rankCount, metricCount: $0.metricNames.count)
         }
-        (self.stage, flushesSubnormals, self.link) = (stage, run.flushesSubnormals, link)
+        (self.stage, self.link) = (stage, link)
         mayBalance =
             link.machines.ranks.count > 1 && stage.microbatches > link.machines.rankCount
             && run.launch.reduction == .stable
@@ -76,7 +75,7 @@ package final class StageSteps {
                 max(0, clock.seconds - start - (agenda.seconds - spent)) / Double(reduction.ownMicrobatches.count)
             if mayBalance { recentSeconds.append(microbatchSeconds) }
         }
-        return try Subnormals.flushed(if: flushesSubnormals) { try compute(step, kind, next: next) }
+        return try Subnormals.flushed { try compute(step, kind, next: next) }
     }
 
     /// Gives slower machines fewer microbatches, if that saves a twentieth of the time. Collective, and only after a step that has named no

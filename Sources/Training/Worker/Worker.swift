@@ -128,13 +128,13 @@ package final class Worker {
         guard plan.contains(.distil) else { return .finished }
 
         let distillation = try factory.distillation(
-            of: teacher.trained, from: start.take(), practised, distance: sampleDistance(measures))
+            of: teacher.trained, from: start.take(), practised)
         let student = try complete(distillation, bindings: bindings) {
             var watch = Watch(
                 measurement: measures.map {
                     InLoopMeasurement(of: distillation, measures: $0, examples: data, ranks: sharedWork)
                 })
-            if configuration.distil.keepsBest, let observables = distillation.observables {
+            if configuration.keepsBestStudent, let observables = distillation.observables {
                 watch.best = try BestStudent(of: distillation, observables, learnt: data, kind, ranks: sharedWork)
             }
             return watch
@@ -177,14 +177,6 @@ package final class Worker {
         let stage = factory.classifier(training)
         return try complete(stage).map {
             try PictureMeasures(stage.classifier, $0, data: data, heldOut: heldOut, kind, ranks: sharedWork)
-        }
-    }
-
-    /// The distance of the regression loss.
-    private func sampleDistance(_ measures: PictureMeasures?) -> SampleDistance {
-        guard let measures, configuration.distil.regressionDistance == .features else { return meanSquaredDistance }
-        return { images, targets in
-            featureDistance(images, targets) { measures.classifier.features($0, .frozen(measures.weights)) }
         }
     }
 

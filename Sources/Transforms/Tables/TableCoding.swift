@@ -20,9 +20,9 @@ package struct TableCoding: Sendable, Equatable, Codable {
     /// Of the data.
     let rowCount: Int
     /// Of the numbers, not of the entries for pieces.
-    private var whitening: Whitening?
+    private(set) var whitening: Whitening?
 
-    private static let height = ClassEntries.heightInSigmaData
+    static let height = ClassEntries.heightInSigmaData
     /// Scores are cut to this size, and an excluded piece loses more than their range.
     private static let largestScore: Float = 100, penalty: Float = 1000
 

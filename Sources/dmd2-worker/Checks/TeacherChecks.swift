@@ -114,10 +114,10 @@ package enum ZeroGradientCheck {
         critic: NetworkWeights, classes: Int, seed: UInt64, whose: String
     ) -> Finding {
         var settings = configuration
-        (settings.matchingWeight, settings.ganWeight, settings.teacherGuidance) = (1, 0, 1)
-        // Otherwise the call might start from real images, and this check has none.
-        settings.studentInput = .backwardSimulation
+        (settings.matchingWeight, settings.teacherGuidance) = (1, 1)
+        // The critic's weights include those of its head.
         let step = DistillationStep(denoiser, settings)
+        settings.ganWeight = 0
         let images = imageCount(denoiser)
         let shape = denoiser.shape(images)
         let draws = DistillationDraws(

@@ -63,7 +63,9 @@ struct ChooseCommand: ParsableCommand {
             }
             return try continuation(of: RunFolderLayout(source), minutes: minutes, overrides: [])
         }
-        let layout = RunFolderLayout(try Tuning.draft(source: source, overrides: overrides.assignments).run.folder)
+        // The other keys may be those of an earlier release, which only its run can read.
+        let naming = overrides.assignments.filter { $0.hasPrefix("run.") }
+        let layout = RunFolderLayout(try Tuning.draft(source: source, overrides: naming).run.folder)
         if forRun, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
             // The run refuses other data.
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])

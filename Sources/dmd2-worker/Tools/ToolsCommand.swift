@@ -10,7 +10,7 @@ struct ToolsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmd2",
         subcommands: [
-            CheckCommand.self, ChooseCommand.self, DoctorCommand.self, PlanCommand.self, CalibrateCommand.self,
+            CheckCommand.self, ChooseCommand.self, DoctorCommand.self, PlanCommand.self,
             SampleCommand.self,
             ServeCommand.self,
             BenchCommand.self, Checkpoint.self, DataCommand.self, ManualCommand.self,

@@ -26,7 +26,6 @@ extension ForwardedTool {
 
 enum Doctor: ForwardedTool { static let description = ToolDescription.doctor }
 enum Plan: ForwardedTool { static let description = ToolDescription.plan }
-enum Calibrate: ForwardedTool { static let description = ToolDescription.calibrate }
 enum Sample: ForwardedTool { static let description = ToolDescription.sample }
 enum Serve: ForwardedTool { static let description = ToolDescription.serve }
 enum Bench: ForwardedTool { static let description = ToolDescription.bench }

@@ -98,10 +98,11 @@ struct DistillationStepTests {
 
     @Test(
         "With guidance, the student follows uncond + s (cond - uncond) of the teacher, and the critic has none",
-        arguments: [(3, 1), (9, 0.25)])
-    func guidance(scale: Double, matchedFraction: Double) throws {
+        arguments: [(3, false), (5, true)])
+    func guidance(scale: Double, examplesAreSamples: Bool) throws {
         var configuration = TinyNetworks.oneStep
-        (configuration.teacherGuidance, configuration.matchedGuidanceFraction) = (scale, matchedFraction)
+        (configuration.teacherGuidance, configuration.examplesAreSamples) = (scale, examplesAreSamples)
+        configuration.recipe = .short
         let guided = TinyNetworks(configuration)
         let plain = tiny.step.studentGradient(
             tiny.draws, tiny.networks, gradient: zeros(like: tiny.networks.student))

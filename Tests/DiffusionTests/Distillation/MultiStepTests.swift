@@ -12,12 +12,6 @@ struct MultiStepTests {
         return configuration
     }
 
-    private static var onRealData: DistillationConfiguration {
-        var configuration = threeSteps
-        configuration.studentInput = .noisedData
-        return configuration
-    }
-
     /// A step whose draws train call `call`.
     private static func step(
         training call: Int, _ configuration: DistillationConfiguration = threeSteps
@@ -92,7 +86,7 @@ struct MultiStepTests {
         }
     }
 
-    @Test("The student's input depends on the real images with noised data, but not with backward simulation")
+    @Test("The student's input does not depend on the real images")
     func realExamples() throws {
         func changed(_ configuration: DistillationConfiguration, call: Int) throws -> Bool {
             let tiny = TinyNetworks(configuration, step: try Self.step(training: call, configuration))
@@ -103,20 +97,6 @@ struct MultiStepTests {
         }
         for call in 0..<3 {
             #expect(try !changed(Self.threeSteps, call: call))
-            // The first call starts from pure noise in both.
-            #expect(try changed(Self.onRealData, call: call) == (call > 0))
-        }
-    }
-
-    @Test("Noised data is the real image plus the call's level of noise, under the image's own label")
-    func noisedData() throws {
-        let tiny = TinyNetworks(Self.onRealData, step: try Self.step(training: 1, Self.onRealData))
-        #expect(tiny.draws.condition == tiny.draws.realCondition)
-        let noise = tiny.draws.student.noises[0].elements
-        let input = tiny.step.studentInput(tiny.draws, tiny.networks.student).elements
-        for (index, value) in input.enumerated() {
-            // One rounding of numbers below 8.
-            #expect(abs(value - (tiny.draws.realExamples.elements[index] + 1.2 * noise[index])) <= 1e-6)
         }
     }
 
@@ -140,7 +120,7 @@ struct MultiStepTests {
         #expect(try abs(#require(moving) - 1) > 0.02, "\(moving ?? 0)")
     }
 
-    @Test("Earlier calls are compared from the next call's noise level on, or at all levels if asked")
+    @Test("Earlier calls are compared from the next call's noise level on, or at all levels in the paper's recipe")
     func matchingLevels() throws {
         let sigmas = NoiseSchedule.karras.sigmas(Array(0..<NoiseSchedule.levels))
         func levels(_ call: Int, _ configuration: DistillationConfiguration) throws -> [Float] {
@@ -149,7 +129,7 @@ struct MultiStepTests {
             return try #require(draws.matching).indices.map { sigmas[$0] }
         }
         var all = Self.threeSteps
-        all.earlierCallLevels = .all
+        all.recipe = .paper
         for (call, lowest) in [Float(1.2), 0.4, sigmas[all.minIndex]].enumerated() {
             let drawn = try levels(call, Self.threeSteps)
             #expect(drawn.allSatisfy { $0 >= lowest })
@@ -212,7 +192,7 @@ struct MultiStepTests {
             return CriticNetwork(denoiser, configuration).layout.entries.map(\.name)
         }
         let plain = names { $0.studentSigmas = [5] }
-        #expect(names { $0.criticKnowsCall = false } == plain)
+        #expect(names { $0.recipe = .paper } == plain)
         #expect(names { _ in } == plain + ["call.weight"])
     }
 }

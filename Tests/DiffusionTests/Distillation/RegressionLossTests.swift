@@ -14,20 +14,6 @@ struct RegressionLossTests {
             call: call, noise: random(shape, 0), images: random(shape, 1), condition: Condition(labels: [3, 1, 4, 1]))
     }
 
-    @Test("The distance of features is their mean squared difference, and its gradient goes through them")
-    func features() {
-        // f(x) = 3 x + 2 y of two pixels: |f - f'|² and its derivative by hand.
-        let images = Tensor([1, 2], Shape(1, 1, 1, 2))
-        let targets = Tensor([0, 1], Shape(1, 1, 1, 2))
-        let weight = Tensor([3, 2], Shape(1, 2))
-        let result = featureDistance(images, targets) { x in
-            linear(reshape(x, Shape(x.shape[0], 2)), weight: Variable(weight), bias: nil)
-        }
-        // f = 7, f' = 2: the square of 5, and 2 · 5 times the weights.
-        #expect(result.loss == 25)
-        #expect(result.gradient.elements == [30, 20])
-    }
-
     @Test("The regression gradient equals the slope of the weighted distance at the pairs' call", arguments: 0..<3)
     func slope(call: Int) {
         var configuration = DistillationConfiguration()

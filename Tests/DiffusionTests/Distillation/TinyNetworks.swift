@@ -23,7 +23,7 @@ struct TinyNetworks {
         // The suites run side by side: one core each.
         ThreadPool.configure(threadCount: 1)
         let critic = CriticNetwork(
-            Denoiser(Self.configuration), calls: configuration.criticKnowsCall ? configuration.studentSigmas.count : 1)
+            Denoiser(Self.configuration), calls: configuration.studentSigmas.count)
         step = DistillationStep(
             critic, studentSigmas: configuration.studentSigmas.map { Float($0) },
             teacherGuidance: Float(configuration.matchedGuidance),

@@ -78,20 +78,19 @@ import Testing
         }
     }
 
-    @Test("A further average has the same bits as the first if the decay is the same")
-    func furtherAverages() {
+    @Test("A further average has the same bits as the first only if the decay is the same", arguments: [0.9, 0.99])
+    func furtherAverage(decay: Double) {
         var layout = ParameterLayout()
         _ = layout.add("w", [100], .uniform(bound: 1))
         let optimizer = NetworkOptimizer(
-            NetworkWeights(layout, seed: 1), AdamWConfiguration(), keepsAverage: true, furtherDecays: [0.9, 0.99])
+            NetworkWeights(layout, seed: 1), AdamWConfiguration(), keepsAverage: true, furtherDecay: decay)
         for step in 0..<5 {
             let gradient = RandomStream(seed: 2, purpose: .teacherNoise)
                 .normal(Shape(1, layout.elementCount), step: step, firstSample: 0)
             _ = optimizer.update(gradient: gradient.pointer, scale: 1, learningRate: 0.1, averageKeep: 0.9)
         }
-        let further = optimizer.furtherAverages.map(\.values.onHost.elements)
-        #expect(further[0] == optimizer.average?.onHost.elements)
-        #expect(further[1] != further[0])
+        #expect(
+            (optimizer.furtherAverage?.values.onHost.elements == optimizer.average?.onHost.elements) == (decay == 0.9))
     }
 
     @Test("A network in bfloat16 computes with rounded matrices, and updates too small for them still add up")

@@ -217,7 +217,7 @@ struct LaunchForecastTests {
         #expect(abs(after.time - before.time - Double(4 * (13 + 8) * layout.elementCount)) < 1)
 
         var averaged = tiny.configuration
-        averaged.distil.emaFurtherDecays = [0.5]
+        averaged.evaluate.student = .furtherAverage(decay: 0.5)
         let more = try figures(StepWork(averaged), averaged)
         let student = tiny.denoiser.layout
         #expect(more.memory - before.memory == 4 * 2 * student.elementCount)

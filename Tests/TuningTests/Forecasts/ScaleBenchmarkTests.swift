@@ -72,7 +72,7 @@ struct ScaleBenchmarkTests {
     func criticOfSeveralCalls() throws {
         let lost = try [true, false].map { knowsCall in
             var configuration = Self.configuration(sigmas: [80, 5])
-            (configuration.distil.criticKnowsCall, configuration.distil.microbatches) = (knowsCall, 4)
+            (configuration.distil.recipe, configuration.distil.microbatches) = (knowsCall ? .plain : .paper, 4)
             return try figures(configuration, machines: 2, linkBytesPerSecond: 1e7).simulated.lost_seconds
         }
         #expect(lost[0] < 1.1 * lost[1], "\(lost)")

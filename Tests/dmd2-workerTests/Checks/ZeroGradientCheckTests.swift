@@ -42,7 +42,6 @@ struct ZeroGradientCheckTests {
                 {
                     TinyRun.allOptions(&$0)
                     $0.distil.teacherGuidance = 3
-                    $0.distil.studentInput = .noisedData
                     $0.distil.matchingWeight = 0
                 }
             ).outcome == .ok)

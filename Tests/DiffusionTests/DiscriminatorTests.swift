@@ -1,3 +1,4 @@
+import DMDDevices
 import DMDFiles
 import DMDKernels
 import DMDTensors
@@ -6,7 +7,7 @@ import Testing
 
 @testable import DMDDiffusion
 
-struct DetailDiscriminatorTests {
+struct DiscriminatorTests {
     private let shape = ExampleShape(pictureSide: 8, channels: 1)
 
     private func normal(_ count: Int, step: Int, times factor: Float) -> Tensor {
@@ -24,8 +25,9 @@ struct DetailDiscriminatorTests {
 
     private func seen(_ x: Tensor, sample: Tensor) -> [Float] {
         let view = DetailView(shape, sample: sample) { $0 }
-        return view(Variable(x), view.part(turn(real: x), seed: 1)) { Variable(Tensor(repeating: 0, $0)) }.value
-            .elements
+        return view(Variable(x), turn(real: x).draws.condition, choose: { range, _ in range.lowerBound }) {
+            Variable(Tensor(repeating: 0, $0))
+        }.value.elements
     }
 
     @Test("The levels of a file are found beside a gap and errors of rounding, and other numbers have none")
@@ -42,7 +44,7 @@ struct DetailDiscriminatorTests {
     func units() {
         let wide = ExampleShape(pictureSide: 80, channels: 1)
         let rows = normal(400, step: 0, times: 1).reshaped(Shape(4, wide.count)).rows
-        let size = Neighbourhood(wide).usualSize(of: Neighbourhood.differences[2], in: rows) ?? 0
+        let size = Neighbourhood(wide).usualSize(of: [-2, 1, 1, 0, 0], in: rows) ?? 0
         #expect(abs(size / (0.674 * Float(6).squareRoot()) - 1) < 0.04)
 
         let sample = normal(100, step: 1, times: 1e-2)
@@ -58,18 +60,62 @@ struct DetailDiscriminatorTests {
         #expect(zip(seen(between, sample: whole), seen(whole, sample: whole)).allSatisfy { abs($0 - $1) < 1e-4 })
     }
 
-    @Test("It learns to tell a faint grain, and its gradient removes that")
-    func grain() throws {
+    private static let grids = [[64], [8, 8], [4, 4, 4]]
+
+    @Test("A series, a map and a volume are read with their differences along each axis", arguments: grids)
+    func differences(sizes: [Int]) {
+        let neighbourhood = Neighbourhood(ExampleShape(gridSizes: sizes))
+        // The place of a number is linear in its point, and its square is not.
+        let around = neighbourhood.places(at: sizes.map { _ in 2 }).map { Float($0 * $0) }
+        let found = neighbourhood.differences.map { zip($0, around).reduce(0) { $0 + $1.0 * $1.1 } }
+        let strides = sizes.indices.map { Float(sizes[($0 + 1)...].reduce(1, *)) }
+        let centre = 2 * strides.reduce(0, +)
+        #expect(found == strides.map { $0 * (2 * centre + $0) } + strides.map { 2 * $0 * $0 })
+    }
+
+    @Test(
+        "It runs on a device, with the gradient of our kernels",
+        .enabled(if: InstalledPlugin.cpu.isInstalled, "needs the plugin of scripts/install-device cpu"))
+    func onDevice() throws {
+        struct Numbers: ExampleObservables {
+            func observe(_ example: [Float], numbers: [Float]) -> Observation { Observation(example) { $0 } }
+        }
+        let (real, samples) = (normal(4, step: 0, times: 1), normal(4, step: 1, times: 1))
+        var (inputs, layout) = (LossInputs(DistillationConfiguration(), seed: 1), ParameterLayout())
+        inputs.views = [
+            RealObservables(Numbers(), examples: real, turn(real: real).draws.condition, classes: 0),
+            DetailView(shape, sample: real) { $0 },
+        ]
+        let discriminator = Discriminator(inputs, &layout)
+        let device = NetworkDevice(try Device(plugin: InstalledPlugin.cpu.path))
+        let gradients = [nil, device].map { place in
+            let weights = NetworkWeights(layout, seed: 1)
+            weights.device = place
+            let (tape, gradient) = (Tape(), Tensor(repeating: 0, Shape(layout.elementCount)))
+            _ = discriminator.trainHead(
+                on: samples, turn(real: real), .tracked(weights, on: tape, gradient: gradient), tape)
+            return gradient.elements
+        }
+        let size = gradients[0].map(abs).max() ?? 0
+        #expect(device.networkCount == 1)
+        #expect(size > 0 && zip(gradients[0], gradients[1]).allSatisfy { abs($0 - $1) <= 1e-3 * size })
+    }
+
+    @Test("It learns to tell a faint grain, and its gradient removes that", arguments: grids)
+    func grain(sizes: [Int]) throws {
         func ramps(step: Int) -> Tensor {
             let slopes = normal(1, step: step, times: 0.1).elements
-            return Tensor((0..<8 * 64).map { (place: Int) in slopes[place / 64] * Float(place % 8) }, Shape(8, 64))
+            return Tensor(
+                (0..<8 * 64).map { (place: Int) in slopes[place / 64] * Float(place % sizes[0]) }, Shape(8, 64))
         }
         func grainy(_ x: Tensor, _ size: Float, step: Int) -> Tensor {
             add(Variable(x), Variable(normal(8, step: 1000 + step, times: size))).value
         }
         var (inputs, layout) = (LossInputs(DistillationConfiguration(), seed: 1), ParameterLayout())
-        inputs.detail = DetailView(shape, sample: grainy(ramps(step: 0), 0.002, step: 0)) { $0 }
-        let discriminator = DetailDiscriminator(inputs, &layout)
+        inputs.views = [
+            DetailView(ExampleShape(gridSizes: sizes), sample: grainy(ramps(step: 0), 0.002, step: 0)) { $0 }
+        ]
+        let discriminator = Discriminator(inputs, &layout)
         let weights = NetworkWeights(layout, seed: 1)
         var losses: [Float] = []
         for step in 0..<60 {

@@ -1,37 +1,41 @@
 package import DMDFiles
 import DMDKernels
 package import DMDTensors
+import Foundation
 
-/// Pictures or maps as the ``DetailDiscriminator`` reads them: a part of each, with the values and their first and second differences.
+/// A series, a picture or a volume as the ``Discriminator`` reads it: a part, with its values and their first and second differences.
 ///
 /// Formula: asinh(d / u) of each, where u is its usual size in real examples. So a plain shows as much as a mountain.
-package struct DetailView {
+package struct DetailView: DiscriminatorView {
+    package let lattice: Lattice
     private let decode: (Variable) -> Variable
     private let neighbourhood: Neighbourhood, valueCount: Int
-    /// From the numbers of a neighbourhood to d / u, `[5, 5]`.
+    /// From the numbers of a neighbourhood to d / u.
     private let matrix: Tensor
     /// Nil unless all real values are whole steps from the least.
     private let levels: (least: Float, step: Float)?
 
-    /// Detail is local, and a part costs the same in an example of any size.
-    private static let mostSide = 16
+    /// Detail is local, and a part of about so many cells costs the same in an example of any size.
+    private static let mostCells = 256.0
     /// Noise of this many steps lets the discriminator see a slope between two levels.
     private static let noiseSteps: Float = 0.3
     /// More levels than these are as good as none.
     private static let mostLevels: Float = 4096
 
-    var channelCount: Int { neighbourhood.channelCount * Neighbourhood.count }
-    private var sides: [Int] { neighbourhood.sizes.map { min($0, Self.mostSide) } }
+    package var channelCount: Int { neighbourhood.channelCount * neighbourhood.count }
 
     /// `decode` leads from the networks' numbers to examples of this shape, `[N, numbers]`. `sample` has some real ones.
     package init(_ shape: ExampleShape, sample: Tensor, decode: @escaping (Variable) -> Variable) {
         let (real, neighbourhood) = (decode(Variable(sample)).value, Neighbourhood(shape))
-        let rows = ([[1, 0, 0, 0, 0]] + Neighbourhood.differences).flatMap { weights in
-            let unit = neighbourhood.usualSize(of: weights, in: real.rows) ?? 1
-            return weights.map { $0 / unit }
-        }
+        let (examples, sizes) = (real.rows, neighbourhood.lattice.sizes)
+        let value = (0..<neighbourhood.count).map { Float($0 == 0 ? 1 : 0) }
+        matrix =
+            ([value] + neighbourhood.differences).map { weights in
+                let unit = neighbourhood.usualSize(of: weights, in: examples) ?? 1
+                return weights.map { $0 / unit }
+            }.matrix
+        lattice = Lattice(sizes: sizes.map { min($0, Int(pow(Self.mostCells, 1 / Double(sizes.count)).rounded())) })
         (self.decode, self.neighbourhood, valueCount) = (decode, neighbourhood, shape.count)
-        matrix = Tensor(rows, Shape(Neighbourhood.count, Neighbourhood.count))
         levels = Self.levels(of: real.elements)
     }
 
@@ -47,20 +51,18 @@ package struct DetailView {
     }
 
     /// A random part of the examples. Parts at the edges are more frequent, or the edges would hardly be seen.
-    func part(_ turn: Turn, seed: UInt64) -> Selection {
-        let ranges = sides.enumerated().map { axis, side in
-            let (last, margin) = (neighbourhood.sizes[axis] - side, side / 4)
-            let drawn = RandomStream(seed: seed, purpose: .detailPart, draw: axis)
-                .integer(in: 0...last + 2 * margin, step: turn.step, sample: turn.firstSample)
-            let first = min(max(drawn - margin, 0), last)
+    private func part(_ choose: (ClosedRange<Int>, Int) -> Int) -> Selection {
+        let ranges = lattice.sizes.enumerated().map { axis, side in
+            let (last, margin) = (neighbourhood.lattice.sizes[axis] - side, side / 4)
+            let first = min(max(choose(0...last + 2 * margin, axis) - margin, 0), last)
             return first..<first + side
         }
-        let places = ranges[0].flatMap { row in ranges[1].flatMap { neighbourhood.places(row: row, column: $0) } }
-        return Selection(places, of: valueCount)
+        return Selection(Lattice.points(ranges).flatMap(neighbourhood.places), of: valueCount)
     }
 
-    /// Result: `[N, height, width, channelCount]`.
-    func callAsFunction(_ examples: Variable, _ part: Selection, noise: (Shape) -> Variable) -> Variable {
+    package func callAsFunction(
+        _ examples: Variable, _: Condition, choose: (ClosedRange<Int>, Int) -> Int, noise: (Shape) -> Variable
+    ) -> Variable {
         var values = decode(examples)
         // A student that is not rounded here learns to add the data's errors of rounding, and its file would have them twice.
         if let (least, step) = levels {
@@ -68,10 +70,10 @@ package struct DetailView {
             let steps = add(Variable(Tensor(errors, values.shape)), scale(noise(values.shape), by: Self.noiseSteps))
             values = add(values, scale(steps, by: step))
         }
-        let around = part(values)
-        let rows = reshape(around, Shape(around.value.count / Neighbourhood.count, Neighbourhood.count))
+        let around = part(choose)(values)
+        let rows = reshape(around, Shape(around.value.count / neighbourhood.count, neighbourhood.count))
         let x = linear(rows, weight: Variable(matrix), bias: nil)
-        let y = Tensor(x.value.elements, Shape(examples.shape[0], sides[0], sides[1], channelCount))
+        let y = Tensor(x.value.elements, Shape(examples.shape[0], lattice.cellCount * channelCount))
         VectorMath.inverseHyperbolicSines(y.pointer, count: y.count)
         return result(of: [x], y) { slopes in
             x.slot?.add(Tensor(zip(slopes.buffer, x.value.buffer).map { $0 / (1 + $1 * $1).squareRoot() }, x.shape))
