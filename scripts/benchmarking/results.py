@@ -29,6 +29,9 @@ class Result:
     # The run's own verdict on its student. Version 1.0 has none.
     report_auc: float | None
     report_judge: str | None
+    report_teacher_auc: float | None = None
+    # The time of a sample by the teacher's cheapest sampler that is as good as the student, over that of the student's.
+    speed_gain: float | None = None
 
     @classmethod
     def from_json(cls, stored: dict[str, Any]) -> Self:

@@ -13,7 +13,7 @@ Row: TypeAlias = dict[str, str]
 
 BEGIN, END = "<!-- begin of scripts/benchmark -->", "<!-- end of scripts/benchmark -->"
 ROLES = {"student": "student", "teacher": "teacher", "real": "real data"}
-HALVES = {
+GROUPS = {
     "These sets took no part in choosing dmd2's settings:": REPORTING,
     "The settings were tuned on these sets:": CHOOSING,
 }
@@ -27,8 +27,8 @@ def summary(results: Results, command: str) -> str:
         "and often more examples, so believe the higher, bold figure.\n"
         f"Measured by `{command}` on {machines}."
     ]
-    for title, half in HALVES.items():
-        if rows := [verdict(data, runs) for data, runs in results.items() if data in half]:
+    for title, group in GROUPS.items():
+        if rows := [verdict(data, runs) for data, runs in results.items() if data in group]:
             paragraphs += [title, table(rows)]
     return "\n\n".join(paragraphs)
 
@@ -55,16 +55,16 @@ def aucs(runs: Sequence[Result], role: str) -> dict[str, float]:
 
 def verdict(data: DataSet, runs: Sequence[Result]) -> Row:
     student = aucs(runs, "student")
-    figures = {
-        "student": f"{max(student.values()):.2f}",
-        "student, by its own report": mean((run.report_auc for run in runs), ".2f"),
+    reports = {"student": [run.report_auc for run in runs], "teacher": [run.report_teacher_auc for run in runs]}
+    row = {"set": data.name, "kind": data.kind, "strictest classifier": max(student, key=lambda judge: student[judge])}
+    for role, reported in reports.items():
+        figures = {role: f"{max(aucs(runs, role).values()):.2f}", f"{role}, by the report": mean(reported, ".2f")}
+        highest = max(figures.values()) if all(figures.values()) else None
+        row |= {title: f"**{auc}**" if auc == highest else auc for title, auc in figures.items()}
+    return row | {
+        ROLES["real"]: f"{max(aucs(runs, 'real').values()):.2f}",
+        "times as fast at equal quality": mean((run.speed_gain for run in runs), ".1f"),
     }
-    return {
-        "set": data.name,
-        "kind": data.kind,
-        "strictest classifier": max(student, key=lambda judge: student[judge]),
-        **{title: f"**{auc}**" if auc == max(figures.values()) else auc for title, auc in figures.items()},
-    } | {ROLES[role]: f"{max(aucs(runs, role).values()):.2f}" for role in ("teacher", "real")}
 
 
 def each_judge(_: DataSet, runs: Sequence[Result]) -> list[Row]:
@@ -111,8 +111,10 @@ def mean(figures: Iterable[float | None], form: str) -> str:
 
 
 def table(rows: Sequence[Row]) -> str:
-    lines = ["| " + " | ".join(cells) + " |" for cells in [list(rows[0]), *(list(row.values()) for row in rows)]]
-    return "\n".join([lines[0], "|---" * len(rows[0]) + "|", *lines[1:]])
+    """It has the columns that are not empty."""
+    titles = [title for title in rows[0] if any(row[title] for row in rows)]
+    lines = ["| " + " | ".join(cells) + " |" for cells in [titles, *([row[title] for title in titles] for row in rows)]]
+    return "\n".join([lines[0], "|---" * len(titles) + "|", *lines[1:]])
 
 
 def inserted(text: str, page: str, name: str) -> str:

@@ -57,9 +57,11 @@ class Trial:
             samples = {role: self.sample(role, len(real.unseen)) for role in ("teacher", "student")}
             scores = judges.compare(self.data.kind, real, samples)
             sheets.draw(self.data.kind, {"unseen": real.unseen, **samples}, self.folder / "samples.png")
-            verdict = json.loads((self.run / "evaluation.json").read_text()).get("verdict", {}).get("student", {})
-            counts = len(real.training), len(real.unseen)
-            save(Result(scores, *counts, timing, verdict.get("auc"), verdict.get("judge")), record)
+            verdicts = json.loads((self.run / "evaluation.json").read_text()).get("verdict", {})
+            student, teacher = (verdicts.get(role, {}) for role in ("student", "teacher"))
+            reported = student.get("auc"), student.get("judge"), teacher.get("auc")
+            gain = speed_gain((self.run / "report.html").read_text())
+            save(Result(scores, len(real.training), len(real.unseen), timing, *reported, gain), record)
         return Result.from_json(json.loads(record.read_text()))
 
     def sample(self, role: str, count: int) -> Examples:
@@ -80,6 +82,14 @@ class Trial:
             code = subprocess.run([program, *arguments], cwd=self.folder, stdout=log, stderr=log).returncode
         if code:
             raise Failure(f"dmd2 {arguments[0]} ended with {code}; see {log.name}")
+
+
+def speed_gain(report: str) -> float | None:
+    """Only the report's words have it, since evaluation.json has no times."""
+    if "the distillation has gained nothing" in report:
+        return 1
+    found = re.search(r"(?:takes|calls?, and) ([\d.,]+) times as (?:long|fast)", report)
+    return float(found[1].replace(",", "")) if found else None
 
 
 def save(record: Timing | Result, path: Path) -> None:
