@@ -17,6 +17,9 @@ extension Regime {
             let areMostlyClasses = network.classBits > Double(network.drawnNumberCount)
             return $0.index(of: areMostlyClasses ? 0.7 * $0[\.network.sigmaData] : $0.lowestSigma)
         },
+        Rule(\.distil.ganWeight, "the discriminator moves only numbers") {
+            $0.draft.network.drawnNumberCount == 0 ? 0 : nil
+        },
         Rule(\.imitate.teacherSteps, 12, "the student needs accurate samples to imitate"),
     ]) {
         // With a smaller batch, the optimiser takes longer than the gradient.
@@ -50,6 +53,8 @@ extension PlainArrayKind {
     package var regime: Regime? {
         let network = configuration.network
         guard network.classShares != nil else { return nil }
-        return network.classBits > NetworkConfiguration.mostImitatedBits ? .tables : .tablesOfFewClasses
+        // Without numbers, most rows are imitated without any error. A relative distance would give up the others, and with them rare classes.
+        let areFew = network.classBits <= NetworkConfiguration.mostImitatedBits && network.drawnNumberCount > 0
+        return areFew ? .tablesOfFewClasses : .tables
     }
 }

@@ -224,7 +224,7 @@ package struct ArrayNames: ConfigurationValue, ExpressibleByArrayLiteral {
 }
 
 extension ExportedValues: ConfigurationValue {
-    package static var kind: String { "average, best, raw or a decay" }
+    package static var kind: String { "average, best, raw or a decay below 1" }
 
     package init?(node: Node) {
         switch node.scalar?.string {
@@ -232,7 +232,7 @@ extension ExportedValues: ConfigurationValue {
         case "best": self = .best
         case "raw": self = .raw
         default:
-            guard let decay = Double(node: node) else { return nil }
+            guard let decay = Double(node: node), (0..<1).contains(decay) else { return nil }
             self = .furtherAverage(decay: decay)
         }
     }

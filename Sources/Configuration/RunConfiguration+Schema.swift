@@ -497,9 +497,8 @@ extension RunConfiguration: ConfigurationFile {
             "samples that each rank generates at a time"),
         ConfigurationKey(
             "evaluate.student", \.evaluate.student, .any,
-            "student weights to evaluate: average (the moving average), raw (not averaged), best (the latest average that is not "
-                + "clearly worse than another, in ten comparisons with the data), or the decay of a second average; the "
-                + "last two must be chosen before distil",
+            "student weights to evaluate; average = the moving average, best = the latest one that is not clearly worse than "
+                + "another, a decay = a second average; a distillation keeps the last two only while this names them",
             mayChangeOnResume: true),
         ConfigurationKey(
             "evaluate.everyStudentUpdates", \.evaluate.everyStudentUpdates, .atLeast(0),

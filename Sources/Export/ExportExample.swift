@@ -28,14 +28,16 @@ extension ExportExample {
     private static let sigma: [Float] = [0.01, 0.2, 1, 2.5, 10, 80]
 
     /// For a denoiser. Images are `[N, C, H, W]`. The inputs are `x`, `sigma` `[N]` and `labels` `[N]`. The results are `denoised`
-    /// and, as `bottleneck`, the feature that a discriminator reads. A critic also has `logits` `[N, heads]`. The student of a
+    /// and, as `bottleneck`, the feature that a discriminator reads. A critic with a head also has `logits` `[N, 1]`. The student of a
     /// `UNet2DModel` also has the `noise.K` of each call, and the `examples` that it draws from them.
     ///
     /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network.
     package init(_ export: WeightsExport, configuration: RunConfiguration) throws(CheckpointError) {
         let denoiser = Denoiser(configuration.network)
-        let critic = CriticNetwork(denoiser, configuration.distil)
-        let weights = try export.network(export.role == .critic ? critic.layout : denoiser.layout)
+        let critic =
+            export.role == .critic && configuration.distil.usesHead
+            ? CriticNetwork(denoiser, configuration.distil) : nil
+        let weights = try export.network(critic?.layout ?? denoiser.layout)
         let sigma = Self.sigma
         let labels = sigma.indices.map { $0 % configuration.network.classes }
         let condition = Condition(labels: labels)
@@ -54,7 +56,7 @@ extension ExportExample {
         }
         let denoised = denoiser(x, sigma: sigma, condition: condition, .frozen(weights))
         tensors.append(("denoised", channelsFirst(denoised.value)))
-        if export.role == .critic {
+        if let critic {
             tensors.append(("logits", critic.logits(x, sigma: sigma, condition: condition, .frozen(weights)).value))
         }
         if export.role == .student, configuration.network.unet2D != nil {

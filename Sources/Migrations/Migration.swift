@@ -65,9 +65,11 @@ extension Migration {
     ]
 
     private static let keysRemovedIn2 = [
-        "distil.observableShare": "use distil.discriminator data, distil.ganWeight auto, and this as distil.ganShare",
-        "distil.emaRamp": "distil.emaDecay 1 does that", "teacher.emaRamp": "teacher.emaHalfLifeImages 0 does that",
-        "distil.keepsBest": "evaluate.student best does that",
+        "distil.observableShare":
+            "use it as distil.ganShare, with distil.ganWeight auto and distil.discriminator data; for 0, use critic",
+        "distil.emaRamp": "for the ramp, use distil.emaDecay 1",
+        "teacher.emaRamp": "for the ramp, use teacher.emaHalfLifeImages 0",
+        "distil.keepsBest": "to keep the best student, use evaluate.student best",
         "distil.emaFurtherDecays": "name one decay in evaluate.student",
         "distil.criticDecayFraction": "the critic follows distil.decayFraction",
         "imitate.checkpointEverySteps": "the imitation follows distil.checkpointEverySteps",

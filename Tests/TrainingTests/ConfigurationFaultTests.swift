@@ -151,7 +151,7 @@ struct ConfigurationFaultTests {
             ("teacher: {learningRate: .inf}", "\".inf\" is not a number"),
             ("teacher: {learningRate: nan}", "\"nan\" is not a number"),
             ("distil: {studentSigmas: high}", "\"high\" is not a list of numbers; use [2.5]"),
-            ("evaluate: {student: last}", "\"last\" is not average, best, raw or a decay; use average"),
+            ("evaluate: {student: last}", "\"last\" is not average, best, raw or a decay below 1; use average"),
             ("network: {channelMultipliers: }", "nothing is not a list of whole numbers; use [1, 4]"),
             ("network: {channelMultipliers: [1, x]}", "[\"1\", \"x\"] is not a list of whole numbers"),
             (
@@ -221,7 +221,8 @@ struct ConfigurationFaultTests {
                 "distil: {ratio: auto, matchingWeight: 0}",
                 "distil.ratio: auto needs the matching loss, but distil.matchingWeight is 0; use a number"
             ),
-            ("distil: {emaRamp: true}", "distil.emaRamp: is gone since 2.0.0; distil.emaDecay 1 does that"),
+            ("distil: {emaRamp: true}", "distil.emaRamp: is gone since 2.0.0; for the ramp, use distil.emaDecay 1"),
+            ("evaluate: {student: 1.5}", "is not average, best, raw or a decay below 1"),
             ("distil: {minIndex: 900}", "distil.minIndex: 900 is greater than distil.maxIndex (800)"),
             (
                 "distil: {matchingWeight: 0, ganWeight: 0}",

@@ -21,5 +21,7 @@ struct DoubtTests {
         #expect(configuration.doubts.isEmpty)
         (configuration.distil.emaDecay, configuration.evaluate.student) = (0.98, .raw)
         #expect(configuration.doubts.isEmpty)
+        configuration.distil.ganShare = 18
+        #expect(configuration.doubts.map(\.fact) == ["distil.ganShare has no effect"])
     }
 }

@@ -246,5 +246,10 @@ struct ExportTests {
         #expect(file.entries["x"]?.shape == [count, 1, 8, 8] && file.entries["denoised"]?.shape == [count, 1, 8, 8])
         #expect(file.entries["bottleneck"]?.shape == [count, 16, 4, 4] && file.entries["logits"]?.shape == [count, 1])
         for name in file.entries.keys { #expect(try file.values(name, as: Float.self).allSatisfy(\.isFinite)) }
+
+        var headless = configuration
+        headless.distil.discriminator = .data
+        try ExportExample(export, configuration: headless).write(to: path)
+        #expect(try SafetensorsFile(path: path).entries["logits"] == nil)
     }
 }

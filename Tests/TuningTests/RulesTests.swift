@@ -62,6 +62,15 @@ struct RulesTests {
         #expect(choices[\.distil.studentSigmas] == sigmas && (classes > 10 ? abs(lowest - 0.35) < 0.01 : lowest < 0.1))
     }
 
+    @Test("A table without numbers is imitated by squares, and has no discriminator")
+    func onlyClasses() {
+        var run = draft(.mlp, .edm).withPresets
+        (run.data.source, run.network.imageChannels) = (.file(path: "table.csv"), 2)
+        run.network.classShares = [[0.4, 0.6]]
+        let choices = Choices(for: run, fingerprint())
+        #expect(choices[\.imitate.distance] == .squares && choices[\.distil.ganWeight] == 0)
+    }
+
     // Each column has four equally frequent classes, and so two bits.
     @Test("A table of few classes is imitated for long, and then distilled in short steps", arguments: [7, 8])
     func fewClasses(columns: Int) {

@@ -104,7 +104,7 @@ package struct StageState {
         if tensors.contains(where: { !isStored($0.0) && chosen.contains(where: $0.0.name.hasPrefix) }) {
             throw CheckpointError.mismatch(
                 path: folder,
-                reason: "the distillation has not kept the student that evaluate.student names; use average")
+                reason: "the distillation has not kept the student that evaluate.student names")
         }
         try checkpoint.checkFits(tensors.map(\.0)) { (added + chosen).contains(where: $0.hasPrefix) }
         var files: [String: SafetensorsFile] = [:]

@@ -9,7 +9,15 @@ extension RunConfiguration {
     /// What makes a poor student, though a run can use it.
     package var doubts: [(fact: String, advice: String)] {
         (teacher.model?.doubts ?? [])
-            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt, startDoubt].compactMap { $0 }
+            + [teacherDoubt, teacherAverageDoubt, studentAverageDoubt, laterCallDoubt, startDoubt, shareDoubt]
+            .compactMap { $0 }
+    }
+
+    /// The shares that the recipes and the features bring are nobody's mistake.
+    private var shareDoubt: (fact: String, advice: String)? {
+        let usual = (distil.recipe == .short ? withPresets.distil : DistillationConfiguration()).ganShare
+        return distil.ganWeight != .byShare && distil.ganShare > usual && !distil.featuresLead
+            ? ("distil.ganShare has no effect", "set distil.ganWeight to auto") : nil
     }
 
     private var startDoubt: (fact: String, advice: String)? {

@@ -362,7 +362,9 @@ extension ArrayTransform {
 
     /// The way from a network's numbers to values that can be compared between places; nil if they are such already.
     package func decoding(sigmaData: Float) -> ShapeObservables.Decoding? {
-        if case .unchanged(let levels) = scaling { return levels.observe }
+        if case .unchanged(let levels) = scaling {
+            return ExampleShape(arraySizes: sizes).gridSizes.isEmpty ? nil : levels.observe
+        }
         if let table { return table.decoding(sigmaData: sigmaData) }
         guard case .columns(let curves) = scaling else { return nil }
         // No gradient leads over a gap, so it could not move the edge of a mask.
