@@ -22,7 +22,7 @@ package struct ArrayEvaluation {
     package init(_ kind: any ArrayKind, _ stage: EvaluationStage, keepsRows: Bool = false) throws {
         let source = try kind.openOriginals()
         let data = try JudgedArrays(kind, source, student: stage.generators.student)
-        (self.stage, self.data, result) = (stage, data, stage.newResult())
+        (self.stage, self.data, result) = (stage, data, stage.newResult(candidates: data.studentTransform.candidates))
         judged = try JudgedSamples(stage, data, condition: data.condition(of: Array(data.indices.indices)))
         sets = try HeldOutSets(data, judged, stage, areNeededWhole: keepsRows || data.fields.values.areColumns)
         guard stage.isLead else { return }

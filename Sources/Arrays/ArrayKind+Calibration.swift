@@ -1,5 +1,7 @@
 import DMDConfiguration
+import DMDDatasets
 import DMDDiffusion
+import DMDEvaluation
 import DMDFiles
 import DMDLibrary
 import DMDModels
@@ -10,7 +12,8 @@ package import DMDTransforms
 import Foundation
 
 extension ArrayKind {
-    /// The `transform` with which this student's numbers are decoded. For a table, it is calibrated with samples of the student.
+    /// The `transform` with which this student's numbers are decoded. For a table, it is calibrated with samples of the student,
+    /// and may get a ``RowChooser``.
     ///
     /// The run `keeps` the calibration of each student that it evaluates beside the transform, so that it outlives the cache and the
     /// prepared rows. Throws: if it has to be made, and these rows are gone or the samples are not finite.
@@ -20,34 +23,68 @@ extension ArrayKind {
         guard let count = transform.table?.calibrationCount else { return transform }
         let saved = try Data(contentsOf: URL(filePath: transformFile))
         let sources = [student.named.flatMap(\.value.elements).withUnsafeBytes { Data($0) }, saved]
+        let candidates = configuration.distil.candidates
         let key =
-            "calibration \(configuration.distil.studentSigmas) \(sources.map { $0.withUnsafeBytes(SHA256Hasher.hash) })"
+            (candidates > 1 ? "\(candidates) candidates, " : "")
+            + "calibration \(configuration.distil.studentSigmas) \(sources.map { $0.withUnsafeBytes(SHA256Hasher.hash) })"
         let folder = RunFolderLayout(configuration.run.folder).latents + "/calibrations"
         let kept = RunCache(folder: folder)
         if keeps { try DurableFolder.create(folder) }
         let json =
             try kept[key]
             ?? (keeps ? kept : RunCache(configuration)).bytes(key) {
-                Array(try calibrating(transform, student, count: count).jsonData)
+                let conditions = try conditionsOfData(transform, neededFor: "the student's calibration")(0..<count)
+                let rows = try rows(of: student, transform, for: conditions)
+                let calibrated = transform.calibrated(to: rows, conditions: conditions, sigmaData: sigmaData)
+                return Array(
+                    (try chooser(for: student, transform, calibrated).map(calibrated.with) ?? calibrated).jsonData)
             }
         return try JSONDecoder().decode(ArrayTransform.self, from: Data(json))
     }
 
-    private func calibrating(_ transform: ArrayTransform, _ student: NetworkWeights, count: Int) throws
-        -> ArrayTransform
+    private func rows(of student: NetworkWeights, _ transform: ArrayTransform, for conditions: [[Double]]) throws
+        -> [Float]
     {
         let denoiser = Denoiser(configuration.network)
         let sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
-        let conditions = try conditionsOfData(transform, neededFor: "the student's calibration")(0..<count)
         var rows: [Float] = []
-        for first in stride(from: 0, to: count, by: 500) {
+        for first in stride(from: 0, to: conditions.count, by: 500) {
             let own = Array(conditions[first...].prefix(500))
             // People's seeds of evaluationNoise must not give the rows of the calibration.
             BatchedDrawing(denoiser, seed: 0, purpose: .calibrationNoise, batch: own.count, first: first).forEachBatch(
                 of: try transform.condition(own, first: first, seed: 0, sigmaData: sigmaData),
                 { sampler.sample(student, condition: $0, noise: $1) }, use: { rows += $1.elements })
         }
-        try NotFinite.check(rows, count: count, of: "student")
-        return transform.calibrated(to: rows, conditions: conditions, sigmaData: sigmaData)
+        try NotFinite.check(rows, count: conditions.count, of: "student")
+        return rows
+    }
+
+    /// Nil unless trees tell the student's rows from those that it has learnt, clearly enough to pay for the candidates.
+    private func chooser(for student: NetworkWeights, _ transform: ArrayTransform, _ calibrated: ArrayTransform) throws
+        -> RowChooser?
+    {
+        let (candidates, numberCount) = (configuration.distil.candidates, configuration.network.numberCount)
+        let (fewestRows, mostQuantities, leastAUC) = (1000, 256, 0.56)
+        guard candidates > 1 else { return nil }
+        let prepared = try preparedExamples(neededFor: "the choice among the student's candidates")
+        let indices = split(count: prepared.count).training.spread(
+            atMost: min(50_000, (1 << 22) / (transform.width + numberCount)))
+        guard indices.count >= fewestRows else { return nil }
+        let (examples, condition) = try prepared.examples(indices).batch
+        let real = transform.quantities(of: examples.elements, sigmaData: sigmaData)
+        guard real[0].count <= mostQuantities else { return nil }
+        let drawn = try rows(of: student, transform, for: prepared.conditions(indices))
+        let chooser = RowChooser(
+            candidates: candidates, real: real, conditionWidth: numberCount, whitening: whiteningMatrix)
+        let sides = [real, calibrated.quantities(of: drawn, sigmaData: sigmaData)].map {
+            chooser.features(of: $0, condition).rows
+        }
+        func part(tested: Bool) -> [[[Float]]] {
+            sides.map { rows in rows.indices.filter { $0.isMultiple(of: 10) == tested }.map { rows[$0] } }
+        }
+        let learnt = part(tested: false)
+        let fitted = chooser.with(BoostedTrees.trees(positives: learnt[0], negatives: learnt[1]))
+        let logits = part(tested: true).map { fitted.logits($0.matrix) }
+        return ROCArea(negatives: logits[1], positives: logits[0]).value >= leastAUC ? fitted : nil
     }
 }

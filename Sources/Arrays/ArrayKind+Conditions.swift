@@ -26,17 +26,26 @@ extension ArrayKind {
         -> (Range<Int>) throws -> [[Double]]
     {
         guard transform.conditionCount > 0 else { return { $0.map { _ in [] } } }
-        let failure = CommandFailure(
-            .badData,
-            "\(RunFolderLayout(configuration.run.folder).latents): prepared examples are missing or damaged, and their conditions "
-                + "are needed for \(purpose); continue the run, which prepares them again from the data")
-        guard let prepared = try? preparedExamples(), prepared.count == savedSource?.count ?? prepared.count else {
-            throw failure
-        }
+        let (prepared, failure) = (try preparedExamples(neededFor: purpose), missingExamples(purpose))
         let order = SampleOrder(seed: seed, count: prepared.count)
         return { range in
             do { return try prepared.conditions(range.map { order.sample(at: $0).index }) } catch { throw failure }
         }
+    }
+
+    /// Throws: unless all of them are there.
+    func preparedExamples(neededFor purpose: String) throws -> PreparedArrays {
+        guard let prepared = try? preparedExamples(), prepared.count == savedSource?.count ?? prepared.count else {
+            throw missingExamples(purpose)
+        }
+        return prepared
+    }
+
+    private func missingExamples(_ purpose: String) -> CommandFailure {
+        CommandFailure(
+            .badData,
+            "\(RunFolderLayout(configuration.run.folder).latents): prepared examples are missing or damaged, and they "
+                + "are needed for \(purpose); continue the run, which prepares them again from the data")
     }
 
     /// Numbers, and words of classes.

@@ -23,7 +23,7 @@ struct JudgedArrays: JudgedData {
     let fields: ArrayTransform.Fields
 
     private let kind: any ArrayKind, source: any OriginalArrays, prepared: PreparedArrays
-    private let studentTransform: ArrayTransform
+    let studentTransform: ArrayTransform
     /// The places of a mask, and what real examples have there.
     private let masked: [(place: Int, value: Double)]
 
@@ -56,6 +56,12 @@ struct JudgedArrays: JudgedData {
         fields = kind.fields(of: prepared.transform)
         masked = zip(fields.values, fields.values.ranges).flatMap { field, places in
             (field.mask ?? []).joined().map { (places.lowerBound + $0, sample[0].values[places.lowerBound + $0]) }
+        }
+    }
+
+    func student(_ network: Drawing) -> Drawing {
+        network.choosing(among: studentTransform.candidates, kind.configuration) {
+            studentTransform.choosing(among: $0, sigmaData: kind.sigmaData)
         }
     }
 

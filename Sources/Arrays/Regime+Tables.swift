@@ -20,6 +20,7 @@ extension Regime {
         Rule(\.distil.ganWeight, "the discriminator moves only numbers") {
             $0.draft.network.drawnNumberCount == 0 ? 0 : nil
         },
+        Rule(\.distil.candidates, 2, "trees find what one call of a small network cannot draw"),
         Rule(\.imitate.teacherSteps, 12, "the student needs accurate samples to imitate"),
     ]) {
         // With a smaller batch, the optimiser takes longer than the gradient.

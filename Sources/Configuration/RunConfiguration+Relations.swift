@@ -4,6 +4,7 @@ import DMDModels
 import DMDPublished
 package import DMDRuns
 import DMDTensors
+import DMDTransforms
 
 extension RunConfiguration {
     /// The rules about several keys that do not depend on the kind of data.
@@ -28,6 +29,10 @@ extension RunConfiguration {
                 $0.teacher.labelDropout > 0 && !$0.network.isConditional
                     ? "\($0.teacher.labelDropout.yaml) needs a network that reads labels; use 0, or network.conditional true"
                     : nil
+            },
+            ConfigurationRelation("distil.candidates", ["data.transform"]) {
+                $0.distil.candidates > 1 && $0.data.transform != .table
+                    ? "is for data.transform table; leave it out" : nil
             },
             ConfigurationRelation("distil.ratio", ["distil.matchingWeight"]) {
                 $0.distil.ratio == .automatic && $0.distil.matchingWeight == 0

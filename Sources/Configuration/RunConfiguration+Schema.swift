@@ -372,6 +372,10 @@ extension RunConfiguration: ConfigurationFile {
             "noise level of each sampling step of the student, descending; a single one makes a one-step student",
             binding: .stage(.imitate)),
         ConfigurationKey(
+            "distil.candidates", \.distil.candidates, .within(1...64),
+            "for a table: rows that the student draws for each sample, if boosted trees can tell which is most like the data",
+            binding: .never),
+        ConfigurationKey(
             "distil.trainedCalls", \.distil.trainedCalls, .any,
             "sampling steps whose results enter the losses: all, or only the last"),
         ConfigurationKey(

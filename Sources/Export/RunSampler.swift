@@ -11,19 +11,21 @@ import DMDTransforms
 /// The student or the teacher of a run, as its evaluation samples with it.
 package struct RunSampler {
     /// Network calls for one example.
-    package let networkCalls: Int
+    package private(set) var networkCalls: Int
     /// Where the weights come from, as free text for a file's header.
     let metadata: [String: String]
     /// That of these weights; nil for the run's.
     private(set) var transform: ArrayTransform?
     private let denoiser: Denoiser
-    private let generate: BatchedDrawing.Generator
+    private var generate: BatchedDrawing.Generator
 
     /// Throws `CheckpointError.mismatch` if the weights are not those of the configured network.
     package init(_ export: WeightsExport, configuration: RunConfiguration) throws {
         let denoiser = Denoiser(configuration.network)
         self.init(export.role, denoiser, try export.network(denoiser.layout), export.metadata, configuration)
         transform = export.description.transform
+        networkCalls *= transform?.candidates ?? 1
+        generate = transform?.choosing(among: generate, sigmaData: Float(configuration.network.sigmaData)) ?? generate
     }
 
     /// The teacher in the file of `teacher.weights`.

@@ -232,9 +232,10 @@ public struct Student: Sendable {
     ) throws(DMDError) -> Images {
         try Threads.compute {
             let sampler = StudentSampler(denoiser: network.denoiser, sigmas: sigmas)
+            let draw: BatchedDrawing.Generator = { sampler.sample(weights, condition: $0, noise: $1) }
+            let generate = transform?.choosing(among: draw, sigmaData: Float(network.configuration.sigmaData)) ?? draw
             return makeImages(network, condition, seed: seed, first: firstImage, decoder, progress: progress) {
-                condition, noise in
-                sampler.sample(weights, condition: condition, noise: noise)
+                generate($0, $1)
             }
         }.checked()
     }

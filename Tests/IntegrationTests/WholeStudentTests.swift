@@ -40,6 +40,33 @@ extension ProgramTests {
                 "\(arguments): \(outcome)")
         }
 
+        @Test("Trees choose among a poor student's rows, in the report as in its samples")
+        func candidates() async throws {
+            let rows = (0..<2000).map {
+                "\(sin(Double($0))),\(cos(Double($0))),\(sin(Double($0 * $0))),\(cos(Double($0 * $0)))"
+            }
+            try sandbox.write((["x,y,u,v"] + rows).joined(separator: "\n"), to: "rings.csv")
+            let keys = [
+                "run.folder=rings", "data.source=rings.csv", "data.transform=table", "network.type=mlp",
+                "network.channels=16",
+                "network.channelMultipliers=[1]", "network.attentionResolutions=[]", "launch.ranks=1",
+                "teacher.steps=5",
+                "distil.studentUpdates=4",
+            ]
+            var errors: [Double] = []
+            for (candidates, calls) in [(1, "1 network call"), (4, "4 network calls")] {
+                let settings = (keys + ["distil.candidates=\(candidates)"]).map { "--set=" + $0 }
+                try await expect(["run", "tiny.yaml"] + settings, code: 0, saying: "student")
+                try await expect(["sample", "rings", "--examples=2000", "--output=rows.csv"], code: 0, saying: calls)
+                let drawn = try text("rows.csv").split(separator: "\n").dropFirst().map {
+                    $0.split(separator: ",").compactMap { Double($0) }
+                }
+                errors.append(drawn.reduce(0) { $0 + abs(hypot($1[0], $1[1]) - 1) } / 2000)
+                #expect(try text("rings/report.html").contains("in " + calls))
+            }
+            #expect(errors[1] < 0.85 * errors[0], "\(errors)")
+        }
+
         @Test(
             "A student gives the same samples without cache and prepared rows, and none if another part is lost or changed"
         )

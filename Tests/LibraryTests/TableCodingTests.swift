@@ -80,6 +80,26 @@ private struct Rides {
             to: Array(try distorted(plain).joined()), conditions: rows.map(\.conditions), sigmaData: 0.5)
     }
 
+    /// The calibrated transform, with or without trees that were made by chance.
+    func studentTransform(chooses: Bool) throws -> ArrayTransform {
+        let calibrated = try calibratedTransform()
+        guard chooses else { return calibrated }
+        let real = calibrated.quantities(
+            of: Array(try transform().encoded(rows, sigmaData: 0.5).joined()), sigmaData: 0.5)
+        let (count, conditionWidth) = (real[0].count, calibrated.encoded(conditions: rows[0].conditions).count)
+        var random = SplitMix(seed: 4)
+        func number() -> Float { Float(random.integer(in: -1000...1000)) / 1000 }
+        let chooser = RowChooser(candidates: 3, real: real, conditionWidth: conditionWidth) { _ in
+            (0..<count * count).map { _ in number() }
+        }
+        let nodes = (0..<5 * TreeNode.count).map { place in
+            var node = TreeNode()
+            (node.feature, node.value) = (Int32(place % (2 * count + conditionWidth)), number())
+            return node
+        }
+        return calibrated.with(chooser.with(nodes))
+    }
+
     func expectRelations(in samples: [[Double]], _ name: String) {
         let wrong = zip(samples, rows).first { sample, row in
             func own(_ column: Column) -> Double { sample[column.rawValue] }
@@ -266,11 +286,35 @@ struct TableCodingTests {
         #expect(many.width <= few.width + 2 && few.width < 90)
     }
 
-    @Test("Even an untrained student keeps the relations, in the library and as a C file")
-    func libraryAndC() throws {
+    // Of 4 candidates, m are above the mean, and one of these wins with the probability 3m / (3m + 4 - m). Its mean is 11.1 / 16.
+    @Test("A candidate wins in proportion to the trees' odds, though all have one noise")
+    func odds() throws {
+        let noise = {
+            RandomStream(seed: 5, purpose: .checkNoise).normal(Shape(4000, 1, 1, 4), step: $0, firstSample: 0)
+        }
+        let rows: [ArrayTransform.Row] = noise(1).reshaped(Shape(4000, 4)).rows.map { ($0.map(Double.init), []) }
+        let fields = ArrayTransform.Fields(values: (0..<4).map { Field(name: "x\($0)") }, conditions: [])
+        let plain = try ArrayTransform(.table, sizes: [4], fields: fields, sample: rows, whitening: 0)
+        var tree = [TreeNode](repeating: TreeNode(), count: TreeNode.count)
+        tree[TreeNode.count - 1].value = log(3)
+        let chooser = RowChooser(candidates: 4, real: rows.map(\.values), conditionWidth: 0) { _ in
+            Array(repeating: 0, count: 16)
+        }
+        let transform = try JSONDecoder().decode(
+            ArrayTransform.self, from: Data(plain.with(chooser.with(tree)).json.utf8))
+        let generate = transform.choosing(among: { $1(0) }, sigmaData: 1)
+        let chosen = generate(Condition(labels: rows.map { _ in 0 }), noise).reshaped(Shape(4000, 4)).rows
+        // Four standard errors.
+        #expect(abs(Double(chosen.count { $0[0] > 0 }) / 4000 - 11.1 / 16) < 0.03)
+        #expect(transform.isIntact && !plain.with(chooser).isIntact)
+    }
+
+    @Test("Even an untrained student keeps the relations, in the library and as a C file", arguments: [false, true])
+    func libraryAndC(chooses: Bool) throws {
         let (rides, folder) = (Rides(), try TemporaryFolder())
         let (student, conditions) = (
-            try Student(untrainedFor: rides.calibratedTransform()), rides.rows.prefix(300).map(\.conditions)
+            try Student(untrainedFor: rides.studentTransform(chooses: chooses)),
+            rides.rows.prefix(300).map(\.conditions)
         )
         let events = try student.events(conditions: conditions, seed: 3).values
         rides.expectRelations(in: events, "library")
@@ -281,9 +325,13 @@ struct TableCodingTests {
         #expect(made.allSatisfy { $0.status == 0 } && differingShare(made.map(\.values), events) < 0.02)
     }
 
-    @Test("An ONNX model keeps them too", .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"))
-    func onnx() throws {
-        let (rides, transform, folder) = (Rides(), try Rides().calibratedTransform(), try TemporaryFolder())
+    @Test(
+        "An ONNX model keeps them too", .enabled(if: ONNXRuntime.isThere, "needs ONNX Runtime in DMD2_PYTHON"),
+        arguments: [false, true])
+    func onnx(chooses: Bool) throws {
+        let (rides, transform, folder) = (
+            Rides(), try Rides().studentTransform(chooses: chooses), try TemporaryFolder()
+        )
         let (student, conditions) = (try Student(untrainedFor: transform), rides.rows.prefix(300).map(\.conditions))
         try student.writeONNX(to: folder.path + "/rides.onnx")
         let noise = RandomStream(seed: 3, purpose: .evaluationNoise).normal(

@@ -34,6 +34,9 @@ package struct DistillationConfiguration: Sendable, Equatable {
     /// The critic makes `ratio` times as many updates, and its warm-up.
     package var studentUpdates = 300
 
+    /// For a table, the rows among which trees may choose each sample. It changes no training.
+    package var candidates = 1
+
     /// The path of a text file with a prompt on each line. Empty: the captions of the data.
     package var prompts = ""
 

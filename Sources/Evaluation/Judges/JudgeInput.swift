@@ -31,13 +31,8 @@ struct JudgeInput {
 
     /// Rows with the covariance I, from standardised ones. This magnifies what breaks a close relation between columns.
     var whitened: Self {
-        let columns = learnt.transposed.matrix
-        let covariance = product(columns, columns, transposed: true).elements.map { Double($0) / Double(learnt.count) }
-        let (variances, axes) = symmetricEigen(covariance, order: width)
-        let scaled = axes.indices.map { axes[$0] / (max(0, variances[$0 / width]) + 1e-3).squareRoot() }
-        // Turned back, each column stays near its original (ZCA).
-        let map = matrixProduct(axes, scaled, rows: width, inner: width, columns: width, transposingLeft: true)
-        return changed { product($0.matrix, Tensor(map.map { Float($0) }, Shape(width, width))).rows }
+        let map = Tensor(whiteningMatrix(of: learnt), Shape(width, width))
+        return changed { product($0.matrix, map).rows }
     }
 
     /// The rows' first principal components, by subspace iteration on up to 1,000 of them.
@@ -65,5 +60,16 @@ struct JudgeInput {
             }
             basis.append(rest.map { [length = rest.dot(rest).squareRoot() + 1e-12] in $0 / length })
         }
+    }
+}
+
+/// The symmetric matrix that gives standardised rows the covariance I. Each column stays near its original (ZCA).
+package func whiteningMatrix(of rows: [[Float]]) -> [Float] {
+    let (columns, width) = (rows.transposed.matrix, rows[0].count)
+    let covariance = product(columns, columns, transposed: true).elements.map { Double($0) / Double(rows.count) }
+    let (variances, axes) = symmetricEigen(covariance, order: width)
+    let scaled = axes.indices.map { axes[$0] / (max(0, variances[$0 / width]) + 1e-3).squareRoot() }
+    return matrixProduct(axes, scaled, rows: width, inner: width, columns: width, transposingLeft: true).map {
+        Float($0)
     }
 }

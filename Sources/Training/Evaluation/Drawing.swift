@@ -1,5 +1,5 @@
-import DMDConfiguration
-import DMDDiffusion
+package import DMDConfiguration
+package import DMDDiffusion
 import DMDModels
 import DMDRuns
 import DMDTensors
@@ -28,6 +28,14 @@ package final class Drawing {
         batch = configuration.evaluate.batch
         batches = BatchedDrawing(
             Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise, batch: batch)
+    }
+
+    /// The drawing that chooses each sample among so many `candidates` of this one's generator.
+    package func choosing(
+        among candidates: Int, _ configuration: RunConfiguration,
+        by choose: (@escaping BatchedDrawing.Generator) -> BatchedDrawing.Generator
+    ) -> Drawing {
+        Drawing(role, networkCalls: networkCalls * candidates, condition, configuration, generate: choose(generate))
     }
 
     /// The same generator for another condition.

@@ -132,15 +132,16 @@ package final class EvaluationStage {
     }
 
     /// The result to which a kind adds its own figures. It has the seed and the network calls, which are 0 for `teacher.samples`.
-    package func newResult() -> EvaluationResult {
+    package func newResult(candidates: Int = 1) -> EvaluationResult {
+        let ownCalls = candidates * generators.studentSampler.networkCalls
         let calls = TeacherAndStudent<Int?>(
             teacher: configuration.teacher.samples.isEmpty ? generators.teacherSampler.networkCalls : 0,
-            student: generators.studentSampler.networkCalls)
+            student: ownCalls)
         var result = EvaluationResult()
         result.fields["seed"] = configuration.run.seed
         result.add("network calls", field: "network_calls", calls) { $0 > 0 ? NumberText.count($0) : "–" }
         result.introduction =
-            "The student draws \(samples.kind.noun.withArticle) in \(counted(generators.studentSampler.networkCalls, "network call")); "
+            "The student draws \(samples.kind.noun.withArticle) in \(counted(ownCalls, "network call")); "
             + "its teacher takes \(generators.teacherSampler.networkCalls)."
         return result
     }

@@ -23,6 +23,9 @@ package protocol JudgedData {
     /// The sample of each place that the teacher's owner has drawn, in the networks' numbers. By default nil, and the run draws them.
     var givenSamples: Tensor? { get }
 
+    /// The student's samples as people get them. By default they are those of its `network`.
+    func student(_ network: Drawing) -> Drawing
+
     /// What the networks are told in order to draw for these places.
     func condition(of places: [Int]) throws -> Condition
 
@@ -40,6 +43,7 @@ package protocol JudgedData {
 
 extension JudgedData {
     package var givenSamples: Tensor? { nil }
+    package func student(_ network: Drawing) -> Drawing { network }
     package var hasNumericConditions: Bool { false }
     package var searchableCount: Int { indices.count }
 }

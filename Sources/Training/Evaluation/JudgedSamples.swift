@@ -34,7 +34,10 @@ package final class JudgedSamples {
     /// Begins the stage, draws and judges. `condition` begins with that of the data's places, and may go on for the kind's own
     /// figures. Collective.
     package init(_ stage: EvaluationStage, _ data: any JudgedData, condition: Condition) throws {
-        (self.stage, self.data, drawings) = (stage, data, stage.drawings(condition))
+        let plain = stage.drawings(condition)
+        (self.stage, self.data, drawings) = (
+            stage, data, .init(teacher: plain.teacher, student: data.student(plain.student))
+        )
         drawings.teacher.given = data.givenSamples
         let (count, fewer) = (data.indices.count, RunVerdicts.comparedCount(of: data.indices.count))
         let (rivals, members) = (configuration.fewStepSamplers.count, ensembleCount * ConditionalTest.memberCount)

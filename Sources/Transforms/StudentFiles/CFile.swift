@@ -30,6 +30,8 @@ private struct CFile {
     private var constants64: [Double] = [0]
     /// Where the places of each `picked` begin in their table.
     private var pickedPlaces: [[Int]: Int] = [:]
+    /// Several calls of a network share its weights, which the graph keeps in their places.
+    private var blocks: [UnsafeMutablePointer<Float>: Int] = [:]
     private var placeTable = [0]
     private var weights = CWeights()
     /// The operation that reads each result last.
@@ -143,7 +145,9 @@ private struct CFile {
         case .linear(let input, let weight, let bias):
             let (outputs, inputs) = (weight.shape[0], weight.shape[1])
             let bias = add(constants: bias?.elements ?? [Float](repeating: 0, count: outputs))
-            let layer = "\(prefix)_linear(\(weights.add(weight)), \(prefix)_constants + \(bias)"
+            let block = blocks[weight.pointer] ?? weights.add(weight)
+            blocks[weight.pointer] = block
+            let layer = "\(prefix)_linear(\(block), \(prefix)_constants + \(bias)"
             if input.count == inputs {
                 code += "    \(layer), \(start(of: input)), \(inputs), \(name), \(outputs));\n"
             } else {

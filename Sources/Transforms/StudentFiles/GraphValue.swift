@@ -98,7 +98,7 @@ extension GraphValue {
     subscript(range: Range<Int>) -> Self { graph.add(.part(self, first: range.lowerBound), count: range.count) }
     subscript(places: [Int]) -> Self { graph.add(.picked(self, places: places), count: places.count) }
 
-    /// Entries of a constant. Traps: if float32 cannot count its numbers.
+    /// Entries at computed places. Traps: if float32 cannot count its numbers.
     subscript(places: Self) -> Self {
         precondition(places.isFloat64 || count <= 1 << 24, "GraphValue: a table of \(count) numbers")
         return graph.add(.entries(self, at: places), count: places.count)

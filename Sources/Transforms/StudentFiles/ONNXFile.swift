@@ -25,6 +25,8 @@ private struct ONNXFile {
     private(set) var inputs: [GraphPort] = [], outputs: [GraphPort] = []
     /// Keeps the names of inner values apart from those of the data, which may well be `v1` or `c2`.
     private let prefix: String
+    /// Several calls of a network share its weights, which the graph keeps in their places.
+    private var weightNames: [UnsafeMutablePointer<Float>: String] = [:]
 
     init(_ graph: StudentGraph, _ fields: ArrayTransform.Fields?) {
         prefix = fields == nil ? "" : "dmd2:"
@@ -96,7 +98,11 @@ private struct ONNXFile {
                 shaped(result + "rows", [count], as: result)
             case .entries(let table, let places):
                 add("Cast", [name(places)], result + "places", ["to": NumberType.int64.rawValue])
-                add("Gather", [shaped(name(table), []), result + "places"], result)
+                if hasRows[table.index] {
+                    add("GatherElements", [name(table), result + "places"], result, ["axis": 1])
+                } else {
+                    add("Gather", [shaped(name(table), []), result + "places"], result)
+                }
             case .part(let value, let first):
                 add("Slice", [name(value)] + [first, first + count, 1].map { constant(integers: [$0]) }, result)
             case .joined(let values):
@@ -193,7 +199,9 @@ private struct ONNXFile {
     }
 
     private mutating func constant(_ tensor: Tensor) -> String {
-        constant(tensor.elements, .float32, tensor.shape.list)
+        let name = weightNames[tensor.pointer] ?? constant(tensor.elements, .float32, tensor.shape.list)
+        weightNames[tensor.pointer] = name
+        return name
     }
     private mutating func constant(integers: [Int]) -> String { constant(integers, .int64, [integers.count]) }
 

@@ -31,11 +31,20 @@ extension StudentGraph {
         let wide = given.count > 0 ? given.converted(toFloat64: true) : given
         let check = transform.checked(transform.clearingHoles(wide))
         let conditions = check?.conditions ?? wide
-        let noise = { (call: Int) in
+        let noises = sigmas.indices.map { call in
             input.map { $0[call * transform.noiseCount..<(call + 1) * transform.noiseCount] }
                 ?? self.input(call == 0 ? "noise" : "noise\(call)", count: transform.noiseCount)
         }
-        guard let all = numbers(network, weights, sigmas: sigmas, transform, conditions, noise) else { return nil }
+        func draw(_ noises: [GraphValue]) -> GraphValue? {
+            numbers(network, weights, sigmas: sigmas, transform, conditions, noises)
+        }
+        let chosen = transform.table.flatMap { table in
+            table.chooser?.chosen(from: noises, transform.encodedConditions(conditions), draw: draw) {
+                table.quantities(
+                    $0, conditions.count > 0 ? conditions * 0 - 1 : conditions, sigmaData: Float(network.sigmaData))
+            }
+        }
+        guard let all = chosen ?? draw(noises) else { return nil }
         // The transform looks numbers up in tables, which a NaN must not reach.
         let areFinite = all.isFinite
         let finite = areFinite.choosing(all, else: 0)
@@ -73,15 +82,14 @@ extension StudentGraph {
     /// The numbers that the transform turns into an example. Our own networks start from white noise.
     private func numbers(
         _ network: NetworkConfiguration, _ weights: NetworkWeights, sigmas: [Float], _ transform: ArrayTransform,
-        _ conditions: GraphValue, _ allNoise: (_ call: Int) -> GraphValue
+        _ conditions: GraphValue, _ noises: [GraphValue]
     ) -> GraphValue? {
         let (denoiser, areClasses) = (Denoiser(network), network.labelCount > 0)
         let (form, encoded) = (StudentForm(denoiser, sigmas: sigmas), transform.encodedConditions(conditions))
-        let first = allNoise(0)
+        let first = noises[0]
         let drawn = transform.drawn(first, conditions, encoded: encoded)
         func noise(_ call: Int) -> GraphValue {
-            let all = call == 0 ? first : allNoise(call)
-            return drawn == nil ? all : all[0..<transform.networkPlaces.count]
+            drawn == nil ? noises[call] : noises[call][0..<transform.networkPlaces.count]
         }
         let known = denoiser.clusters?.oneHot(ofNoise: first) ?? drawn?.known ?? encoded
         func output(_ call: Int, _ input: GraphValue) -> GraphValue? {

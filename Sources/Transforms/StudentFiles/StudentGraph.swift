@@ -27,7 +27,7 @@ package final class StudentGraph {
         case reduced(Reduction, GraphValue, length: Int)
         /// Each number `each` times, and all that `times` times.
         case repeated(GraphValue, each: Int, times: Int)
-        /// The numbers of a constant at places that the graph computes.
+        /// The numbers of a value at places that the graph computes.
         case entries(GraphValue, at: GraphValue)
         /// The numbers from `first` on.
         case part(GraphValue, first: Int)

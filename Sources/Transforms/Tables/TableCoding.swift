@@ -17,6 +17,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
     let shares: Packed<Float>
     /// What a network's probability of each piece is multiplied by. They are 1 unless the coding is calibrated for a student.
     var factors: Packed<Float>
+    /// Nil unless the coding belongs to a student that needs one.
+    var chooser: RowChooser?
     /// Of the data.
     let rowCount: Int
     /// Of the numbers, not of the entries for pieces.
@@ -108,7 +110,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
             && curves.fits(width: counts.reduce(0, +)) && shares.numbers.count == curves.width
             && factors.numbers.count == curves.width && rowCount > 0
             && firstCurves == counts.consecutiveRanges.map(\.lowerBound) && gapMarks.count == layout.rules.columnCount
-            && whitening?.fits(width: layout.numberCount) ?? true
+            && whitening?.fits(width: layout.numberCount) != false
+            && chooser?.fits(quantityCount: counts.count) != false
     }
 
     package var hasGaps: Bool { gapMarks.contains { $0 != nil } }
@@ -214,8 +217,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
         }
     }
 
-    /// A row of the table for each of the `conditions`. Each quantity in turn takes the piece with the highest score.
-    func decoded(_ rows: [Float], conditions: [[Double]], sigmaData: Float) -> [[Double]] {
+    /// `[rows, the rules' places]`. Each quantity in turn takes the piece with the highest score.
+    func quantities(_ rows: [Float], conditions: [[Double]], sigmaData: Float) -> [Double] {
         var pieces: [[Int]] = []
         for (index, places) in layout.entryPlaces.enumerated() {
             let scores = scores(
@@ -227,6 +230,14 @@ package struct TableCoding: Sendable, Equatable, Codable {
         forEachNumber(of: rows, pieces: pieces, sigmaData: sigmaData) { row, place, curve, z in
             values[row * count + place] = curves.value(at: z, in: curves.columns.numbers[curve])
         }
+        return values
+    }
+
+    /// A row of the table for each of the `conditions`.
+    func decoded(_ rows: [Float], conditions: [[Double]], sigmaData: Float) -> [[Double]] {
+        let (values, count) = (
+            quantities(rows, conditions: conditions, sigmaData: sigmaData), layout.rules.quantityCount
+        )
         let given = layout.rules.conditionPlaces
         return conditions.enumerated().map { row, known in
             var quantities = Array(values[row * count..<(row + 1) * count])
@@ -235,8 +246,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
         }
     }
 
-    /// ``decoded(_:conditions:sigmaData:)`` as operations that other programs do, in float64.
-    func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
+    /// The layout's quantities, as operations that other programs do, in float64.
+    func quantities(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
         var pieces: [GraphValue] = []
         let none = row[0] * 0
         for (index, places) in layout.entryPlaces.enumerated() {
@@ -278,7 +289,11 @@ package struct TableCoding: Sendable, Equatable, Codable {
         if let chosen, directions.contains(-1) {
             z = z.converted(toFloat64: true) * row.graph.constant(float64: directions.map(Double.init))[chosen]
         }
-        let values = curves.decoded(z, columns: chosen, sigmaData: sigmaData)
+        return curves.decoded(z, columns: chosen, sigmaData: sigmaData)
+    }
+
+    func decoded(_ row: GraphValue, _ conditions: GraphValue, sigmaData: Float) -> GraphValue {
+        let values = quantities(row, conditions, sigmaData: sigmaData)
         var places = [Int](repeating: 0, count: layout.rules.quantityCount)
         for (index, quantity) in layout.quantities.enumerated() { places[quantity.place] = index }
         let given = layout.rules.conditionPlaces
