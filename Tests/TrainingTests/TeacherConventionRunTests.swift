@@ -76,6 +76,15 @@ struct TeacherConventionRunTests {
         #expect(Set(results).count == 1 && results[0].count >= 3)
     }
 
+    @Test("Beside a mask, no duel can keep the imitation in place of a distilled student")
+    func duels() throws {
+        try write()
+        let counts = try [[], ["data.mask=''", "data.known=''"]].map {
+            BestStudent.samplesForEachExample(of: try configuration(TemporaryRun(), $0).kind)
+        }
+        #expect(counts[0] == 1 && counts[1] > 1)
+    }
+
     @Test("Known entries come back unchanged, also from the C file, and the others keep the range of the drawn ones")
     func knownEntries() throws {
         try write()

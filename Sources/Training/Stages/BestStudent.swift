@@ -43,9 +43,10 @@ package final class BestStudent {
         holdsDuels(kind) ? 1 + 2 * Self.duelMembers : 1
     }
 
-    /// The observables of larger examples miss the detail that the distillation adds.
+    /// The observables of larger examples miss the detail that the distillation adds. A padded set is stored in an order that its
+    /// network cannot draw, so a blurred student would be nearest to it.
     private static func holdsDuels(_ kind: any DataKind) -> Bool {
-        kind.noun == .row && kind.configuration.network.numberCount > 0
+        kind.noun == .row && kind.configuration.network.numberCount > 0 && kind.configuration.data.mask.isEmpty
     }
 
     private static func duelled(_ values: [Float], _ observables: RealObservables) -> [[Float]] {
