@@ -295,8 +295,8 @@ extension RunConfiguration: ConfigurationFile {
             "how the teacher generates samples. Two samplers make two network calls per step: heun (Heun's "
                 + "method, as in EDM) and trigFlow (the same in the angle atan(sigma / sigmaData), which needs fewer "
                 + "steps for nearly normal data). Three make one: ddim (suits flow models), multistep "
-                + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). Two add noise on the way: ancestral (as in DDPM) "
-                + "and predictorCorrector (with a Langevin step at each level, so two calls). The last four choose their noise "
+                + "(Adams-Bashforth in that angle) and dpmSolver (DPM-Solver++). Three add noise on the way: dpmSolverSDE, ancestral (as in DDPM) "
+                + "and predictorCorrector (with a Langevin step at each level, so two calls). The last five choose their noise "
                 + "levels from teacher.logSigmaMean", binding: .stage(.imitate)),
         ConfigurationKey(
             "teacher.samples", \.teacher.samples, .any,

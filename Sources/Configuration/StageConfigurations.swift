@@ -78,10 +78,10 @@ package struct TeacherConfiguration: Sendable, Equatable {
 
     /// The path along which the teacher samples, for pairs and for the evaluation.
     package enum Sampler: String, Sendable, CaseIterable {
-        case heun, trigFlow, ddim, multistep, dpmSolver, ancestral, predictorCorrector
+        case heun, trigFlow, ddim, multistep, dpmSolver, dpmSolverSDE, ancestral, predictorCorrector
 
         /// Itself, or a substitute if it adds noise on the way. A student cannot imitate that, and would learn the blurred mean.
-        var deterministic: Self { self == .ancestral || self == .predictorCorrector ? .dpmSolver : self }
+        var deterministic: Self { [.dpmSolverSDE, .ancestral, .predictorCorrector].contains(self) ? .dpmSolver : self }
     }
 
     package var sampler = Sampler.heun
@@ -95,10 +95,10 @@ package struct TeacherConfiguration: Sendable, Equatable {
         case .ddim: EvenDDIMSampler(steps: steps, guidance: Float(guidance))
         case .dpmSolver:
             DPMSolverSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
-        case .ancestral, .predictorCorrector:
+        case .dpmSolverSDE, .ancestral, .predictorCorrector:
             AncestralSampler(
                 steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation),
-                corrects: sampler == .predictorCorrector)
+                corrects: sampler == .predictorCorrector, extrapolates: sampler == .dpmSolverSDE)
         case .multistep:
             MultistepSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
         }

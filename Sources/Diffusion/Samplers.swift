@@ -260,6 +260,20 @@ private struct AnglePath {
     }
 }
 
+/// What raises a sampler's order to two (Lu et al. 2022): a step aims at the denoised value that is expected in its middle.
+///
+/// Formula: D + (D - D₋) ln(s/s') / (2 ln(s₋/s)), where ₋ is the step before. The first step and a step to 0 keep D.
+private struct Extrapolation {
+    private var before: (sigma: Float, clean: Variable)?
+
+    mutating func target(for clean: Variable, from sigma: Float, to next: Float) -> Variable {
+        defer { before = (sigma, clean) }
+        guard next > 0, let before else { return clean }
+        let shares = [Float](repeating: log(sigma / next) / (2 * log(before.sigma / sigma)), count: clean.shape[0])
+        return blend(clean, shares.map { 1 + $0 }, before.clean, shares.map { -$0 })
+    }
+}
+
 /// The deterministic sampler of Song et al. 2021 ("Denoising diffusion implicit models"): one call of the network at
 /// each noise level, two with guidance. On the linear path of flow matching it is Euler's method.
 ///
@@ -272,8 +286,7 @@ package struct DDIMSampler: Sendable {
     /// The last of the descending `sigmas` is the noise that remains. It is the smallest that the network knows, or 0.
     /// `guidance` is the scale of ``Denoiser/guided(_:sigma:condition:scale:_:)``.
     ///
-    /// `extrapolates` makes it DPM-Solver++ 2M (Lu et al. 2022): D becomes D + (D - D₋) ln(s/s') / (2 ln(s₋/s)), where ₋ is
-    /// the step before. A step to 0 stays as it is.
+    /// `extrapolates` makes it DPM-Solver++ 2M.
     ///
     /// Traps: if the list does not descend strictly, or has fewer than two levels.
     package init(sigmas: [Float], guidance: Float = 1, extrapolates: Bool = false) {
@@ -299,17 +312,12 @@ package struct DDIMSampler: Sendable {
     ) -> Tensor {
         func each(_ value: Float) -> [Float] { [Float](repeating: value, count: start.shape[0]) }
         var x = start
-        var before: (sigma: Float, clean: Variable)?
+        var history = Extrapolation()
         for (sigma, next) in zip(sigmas, sigmas.dropFirst()) {
             let clean = denoiser.guided(
                 x, sigma: each(sigma), condition: condition, scale: guidance, .frozen(weights))
-            var target = clean
-            if extrapolates, next > 0, let before {
-                let share = log(sigma / next) / (2 * log(before.sigma / sigma))
-                target = blend(clean, each(1 + share), before.clean, each(-share))
-            }
+            let target = extrapolates ? history.target(for: clean, from: sigma, to: next) : clean
             x = blend(x, each(next / sigma), target, each(1 - next / sigma))
-            before = (sigma, clean)
             progress(next, x.value)
         }
         // If some noise remains, the images get the scale of the network's input.
@@ -382,20 +390,24 @@ package struct DPMSolverSampler: TeacherSampler {
 ///
 /// Formula, with q = s'/s: x' = D + q² (x - D) + s' √(1 - q²) z. Before that, the corrector takes a step of Langevin's
 /// dynamics, x + 2 r² (D - x) + 2 r s z, where r is the ratio of signal to noise.
+///
+/// With few steps, its samples vary too little. One that `extrapolates` keeps their variance: it is SDE-DPM-Solver++ 2M.
 package struct AncestralSampler: TeacherSampler {
     private let steps: Int
     private let guidance: Float
     private let logSigma: (mean: Double, deviation: Double)
-    private let corrects: Bool
+    private let corrects: Bool, extrapolates: Bool
 
     private static let signalToNoise: Float = 0.2
 
     /// The other arguments are those of ``MultistepSampler``.
     package init(
-        steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double), corrects: Bool = false
+        steps: Int, guidance: Float = 1, logSigma: (mean: Double, deviation: Double), corrects: Bool = false,
+        extrapolates: Bool = false
     ) {
         precondition(steps >= 2, "AncestralSampler: \(steps) steps")
-        (self.steps, self.guidance, self.logSigma, self.corrects) = (steps, guidance, logSigma, corrects)
+        (self.steps, self.guidance, self.logSigma) = (steps, guidance, logSigma)
+        (self.corrects, self.extrapolates) = (corrects, extrapolates)
     }
 
     package var networkCalls: Int { steps * (corrects ? 2 : 1) * (guidance == 1 ? 1 : 2) }
@@ -407,7 +419,7 @@ package struct AncestralSampler: TeacherSampler {
         let span = exp(logSigma.mean - 3.5 * logSigma.deviation)...exp(logSigma.mean + 3 * logSigma.deviation)
         let ends = span.clamped(to: denoiser.schedule.range)
         let own = KarrasSchedule(sigmaMin: ends.lowerBound, sigmaMax: ends.upperBound, levels: steps).descending
-        let sigmas = Set(own.map(denoiser.known) + stops).sorted(by: >)
+        let sigmas = Set(own.map(denoiser.known).apart(from: extrapolates ? stops : []) + stops).sorted(by: >)
         let streams = (0..<condition.count).map { image in
             let seed = noise.samples(image..<image + 1).elements.prefix(2).reduce(UInt64(0)) {
                 $0 << 32 | UInt64($1.bitPattern)
@@ -416,8 +428,11 @@ package struct AncestralSampler: TeacherSampler {
         }
         func each(_ value: Float) -> [Float] { streams.map { _ in value } }
         var (x, moves) = (denoiser.addingBaseline(to: scale(Variable(noise), by: sigmas[0]), condition), 0)
-        func move(at sigma: Float, keeping kept: Float, adding deviation: Float) {
-            let clean = denoiser.guided(x, sigma: each(sigma), condition: condition, scale: guidance, .frozen(weights))
+        var history = Extrapolation()
+        func denoised(_ sigma: Float) -> Variable {
+            denoiser.guided(x, sigma: each(sigma), condition: condition, scale: guidance, .frozen(weights))
+        }
+        func move(to clean: Variable, keeping kept: Float, adding deviation: Float) {
             let fresh = streams.flatMap { $0.normal(denoiser.shape(1), step: moves, firstSample: 0).elements }
             x = noised(
                 blend(x, each(kept), clean, each(1 - kept)), sigma: each(deviation), noise: Tensor(fresh, noise.shape))
@@ -426,8 +441,10 @@ package struct AncestralSampler: TeacherSampler {
         for (sigma, next) in zip(sigmas, sigmas.dropFirst() + [0]) {
             if stops.contains(sigma) { atStop(x.value) }
             let (r, kept) = (Self.signalToNoise, next * next / (sigma * sigma))
-            if corrects { move(at: sigma, keeping: 1 - 2 * r * r, adding: 2 * r * sigma) }
-            move(at: sigma, keeping: kept, adding: next * (1 - kept).squareRoot())
+            if corrects { move(to: denoised(sigma), keeping: 1 - 2 * r * r, adding: 2 * r * sigma) }
+            let clean = denoised(sigma)
+            let target = extrapolates ? history.target(for: clean, from: sigma, to: next) : clean
+            move(to: target, keeping: kept, adding: next * (1 - kept).squareRoot())
         }
         return x.value
     }

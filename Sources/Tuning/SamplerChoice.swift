@@ -34,7 +34,8 @@ package struct SamplerChoice {
         }
         // A briefly trained teacher of pictures may leave noise in them, unless its sampler forgets earlier errors.
         let others: [Candidate] = [
-            (run.kind.valuesAreBounded ? .ancestral : .dpmSolver, steps), (.ancestral, 50), (.predictorCorrector, 100),
+            (.dpmSolverSDE, steps), (run.kind.valuesAreBounded ? .ancestral : .dpmSolver, steps), (.ancestral, 50),
+            (.predictorCorrector, 100),
             (.predictorCorrector, 500),
         ]
         for other in others {

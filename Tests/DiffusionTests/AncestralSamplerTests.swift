@@ -6,8 +6,11 @@ import Testing
 struct AncestralSamplerTests {
     private let backbone = GaussianBackbone(mean: 0.3, variance: 0.25)
 
-    private func samples(_ range: Range<Int>, corrects: Bool) -> [Float] {
-        let sampler = AncestralSampler(steps: 300, logSigma: (-1, 1.2), corrects: corrects)
+    private func samples(_ range: Range<Int>, steps: Int = 300, corrects: Bool = false, extrapolates: Bool = false)
+        -> [Float]
+    {
+        let sampler = AncestralSampler(
+            steps: steps, logSigma: (-1, 1.2), corrects: corrects, extrapolates: extrapolates)
         let noise = RandomStream(seed: 1, purpose: .checkNoise).normal(
             Shape(range.count, 1, 1, 1), step: 0, firstSample: range.lowerBound)
         backbone.calls.withLock { $0 = 0 }
@@ -25,6 +28,14 @@ struct AncestralSamplerTests {
         let variance = x.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / 2000
         // Four standard errors.
         #expect(abs(mean - 0.3) < 0.045 && abs(variance - 0.25) < 0.032)
+    }
+
+    @Test("With 20 steps, only a sampler that extrapolates keeps the variance")
+    func fewSteps() {
+        let variances = [false, true].map { extrapolates in
+            samples(0..<4000, steps: 20, extrapolates: extrapolates).reduce(0) { $0 + ($1 - 0.3) * ($1 - 0.3) } / 4000
+        }
+        #expect(variances[0] < 0.2 && abs(variances[1] - 0.25) < 0.025, "\(variances)")
     }
 
     @Test("A sample does not depend on its batch")

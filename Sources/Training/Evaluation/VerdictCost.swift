@@ -89,7 +89,7 @@ package struct VerdictCost: Sendable, Equatable {
 extension RunConfiguration {
     /// For each of 1, 2, 4 and 8 steps that are fewer than the teacher's own: the samplers with which somebody would try them.
     var fewStepSamplers: [[any TeacherSampler]] {
-        let makesOneCallEach = [.ddim, .dpmSolver, .ancestral].contains(teacher.sampler)
+        let makesOneCallEach = [.ddim, .dpmSolver, .dpmSolverSDE, .ancestral].contains(teacher.sampler)
         let longer = [2, 4, 8].map { steps in
             ([.multistep] + (makesOneCallEach ? [teacher.sampler] : [])).map {
                 sampler($0, steps: steps, guidance: evaluate.teacherGuidance)

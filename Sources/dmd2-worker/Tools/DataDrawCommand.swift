@@ -20,7 +20,7 @@ struct DataDrawCommand: ParsableCommand {
               dmd2 run drawn.npz --minutes 10 --set data.fromTeacher=true \\
                   --set teacher.weights=model.onnx --set network.prediction=v
 
-            It takes 20 steps of a deterministic sampler, unless you set teacher.sampler or evaluate.teacherHeunSteps.
+            It takes 20 steps of the sampler dpmSolverSDE, unless you set teacher.sampler or evaluate.teacherHeunSteps.
             """)
 
     @Argument(help: "The teacher's ONNX file.")
@@ -58,7 +58,7 @@ struct DataDrawCommand: ParsableCommand {
         guard given.contains("network.prediction") else {
             throw CommandFailure(.usage, "say what the teacher predicts, such as --set network.prediction=epsilon")
         }
-        if !given.contains("teacher.sampler") { draft.teacher.sampler = draft.needsSingleSteps ? .ddim : .dpmSolver }
+        if !given.contains("teacher.sampler") { draft.teacher.sampler = draft.needsSingleSteps ? .ddim : .dpmSolverSDE }
         if !given.contains("evaluate.teacherHeunSteps") { draft.evaluate.teacherHeunSteps = 20 }
         try draft.checkIsNoInput(output)
         try OutputPath(output).check(inputs: [])
@@ -72,7 +72,7 @@ struct DataDrawCommand: ParsableCommand {
             StandardError.write(
                 line:
                     "without real data no samplers can be compared, so the teacher has drawn with \(draft.teacher.sampler.rawValue); "
-                    + "if it needs a stochastic one, set teacher.sampler to ancestral or predictorCorrector",
+                    + "if it needs another, set teacher.sampler",
                 from: "dmd2")
         }
         print(
