@@ -21,6 +21,8 @@ package struct Fingerprint: Sendable, Encodable {
 
     package var spectrum: Spectrum
     package var weightCount: Int
+    /// Of one call. It is only counted for an ONNX teacher of pictures or maps.
+    package var planeCallOperations: Double?
     package var teacherIsGiven = false
     /// True if the values are pixels between -1 and 1, which no transform has standardised.
     package var arePixels = false

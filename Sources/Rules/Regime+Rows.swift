@@ -7,8 +7,6 @@ import Foundation
 extension Regime {
     /// Distillation at the usual rate would shake a student by more than a long imitation leaves to mend.
     private static let rateAfterImitation = 0.25
-    /// A direct student returns the network's own output, which is of about unit size.
-    private static let directDeviations = 0.1...4.0
 
     /// This regime for a cheap teacher of rows, which draws so many samples that an imitation reaches it. That gets `share` of the
     /// training time.
@@ -26,8 +24,7 @@ extension Regime {
     /// Levels and steps follow the ``Widths``: far above these, matching sees only the errors of teacher and critic.
     static let foreignTeacherOfRows = foreignTeacher.imitatingRows(share: 0.9).with([
         Rule(\.network.directStudent, "a narrow sample would be a small difference of large numbers") {
-            $0.imitates && $0.hasOneCall && $0.draft.network.prediction.magnifiesErrors
-                && directDeviations.contains($0.deviation)
+            $0.wouldMagnifyErrors
         },
         Rule(\.distil.maxIndex, "noise a little above the widest spread given the conditions") {
             $0.index(of: $0.imitates ? $0.highestMatchedSigma : $0.highestSigma)

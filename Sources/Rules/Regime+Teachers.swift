@@ -19,6 +19,9 @@ extension Regime {
     /// the data's deviation, it could change too little of a picture.
     private static let trainedCallFraction = 0.25, leastTrainedNoise = 0.4
 
+    /// A direct student must first unlearn its teacher's output. Ten minutes on two cores suffice for a call of so many operations.
+    private static let mostDirectOperations = 4e8
+
     static func waveCount(weightCount: Int) -> Int {
         let share = log(Double(weightCount) / smallWeightCount) / log(largeWeightCount / smallWeightCount)
         return Int((mostWaves * min(1, max(0, share))).rounded())
@@ -65,8 +68,11 @@ extension Regime {
             guard $0.hasBaseline, let guess = $0.fingerprint.guess else { return nil }
             return max(guess.rest.deviation, leastRest * $0.fingerprint.spectrum.deviation).readable()
         },
-        Rule(\.network.directStudent, "the student returns its difference from the baseline") {
-            $0.hasOneCall && $0.hasBaseline
+        Rule(\.network.directStudent, "fine structure would be a small difference of large numbers") {
+            guard !$0.hasBaseline else { return $0.hasOneCall }
+            let operations = $0.fingerprint.planeCallOperations ?? .infinity
+            return $0.wouldMagnifyErrors && $0.waves.isEmpty && $0.draft.data.mask.isEmpty
+                && operations <= mostDirectOperations * $0.budget.scale
         },
         Rule(\.network.startWaves, "the strongest waves of the data, more of them for a larger teacher") {
             $0.fingerprint.waves.map {
@@ -128,4 +134,10 @@ extension Regime {
 
 extension Choices {
     fileprivate var waves: [Wave] { self[\.network.startWaves] }
+
+    /// True if the student would have to predict its noise to the last digit, and can learn to return the sample instead. That
+    /// must be of about the size of a network's output.
+    var wouldMagnifyErrors: Bool {
+        imitates && hasOneCall && draft.network.prediction.magnifiesErrors && (0.1...4).contains(deviation)
+    }
 }

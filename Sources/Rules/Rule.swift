@@ -42,6 +42,7 @@ package struct Choices {
     package var draft: RunConfiguration { start.run }
     /// The network calls that the user has asked for.
     package var calls: Int { start.budget.calls }
+    var budget: Budget { start.budget }
     /// Those that the user has set.
     var givenKeys: Set<String> { start.givenKeys }
 

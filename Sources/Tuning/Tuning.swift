@@ -115,6 +115,9 @@ package struct Tuning {
         var found = Fingerprint(
             of: sample.examples, run.kind, weightCount: weightCount, findsShades: !givenKeys.contains("network.shades"))
         found.guess = try Fingerprint.Guess(of: examples, count: sample.examples.count, run.network)
+        if run.network.backbone == .onnx, run.network.planeSizes != nil {
+            found.planeCallOperations = Denoiser(run.network).operationsPerCall
+        }
         if run.hasCheapTeacherOfRows {
             let (rows, condition) = try examples.examples((0..<examples.count).spread(atMost: 512)).batch
             found.widths = try Widths(

@@ -151,6 +151,17 @@ struct RulesTests {
         #expect(choices[\.distil.ganShare] == ganShare)
     }
 
+    @Test("A student of maps stops predicting noise if it has the time to learn that")
+    func direct() {
+        func isDirect(_ operations: Double?, _ prediction: Prediction = .epsilon, calls: Int = 1) -> Bool {
+            var found = fingerprint()
+            found.planeCallOperations = operations
+            return Choices(for: draft(.onnx, prediction), found, calls: calls)[\.network.directStudent]
+        }
+        #expect(isDirect(1e6))
+        #expect(!isDirect(1e10) && !isDirect(nil) && !isDirect(1e6, .v) && !isDirect(1e6, calls: 2))
+    }
+
     @Test("A single wave hardly lowers the first noise level, even if it is only the data's mean")
     func singleWave() {
         var found = fingerprint(leading: 10)
