@@ -249,6 +249,8 @@ def write(
         while cause.__cause__:
             cause = cause.__cause__
         reason = str(cause).strip().partition("\n")[0] or type(cause).__name__
+        if "fake tensor" in reason:
+            reason = f"{reason.partition('. ')[0]}; if forward calls autograd, record it first with make_fx"
         raise Error(f"PyTorch cannot export the model: {reason}") from failure
     program.model.metadata_props[CALL_KEY] = json.dumps(call.stored)
     if is_adapted:
