@@ -5,6 +5,7 @@ from statistics import fmean
 from typing import TypeAlias
 
 from . import Failure
+from .models import Model
 from .results import Result
 from .sets import CHOOSING, REPORTING, DataSet
 
@@ -47,6 +48,32 @@ def everything(results: Results, command: str) -> str:
         if rows := [{"set": data.name} | row for data, runs in results.items() for row in rows_of(data, runs)]:
             paragraphs += [title, table(rows)]
     return "\n\n".join(paragraphs)
+
+
+def models(results: Mapping[Model, Sequence[Result]], command: str) -> str:
+    machines = distinct(run.timing.machine for runs in results.values() for run in runs)
+    paragraphs = [
+        "These teachers are other people's. Each has a measure of its own field, for which lower is better.\n"
+        f"Measured by `{command} --sources SOURCES` on {machines}."
+    ]
+    for title, is_reporting in zip(GROUPS, [True, False], strict=True):
+        if rows := [of_model(model, runs) for model, runs in results.items() if model.is_reporting == is_reporting]:
+            paragraphs += [title.replace("sets", "teachers"), table(rows)]
+    return "\n\n".join(paragraphs)
+
+
+def of_model(model: Model, runs: Sequence[Result]) -> Row:
+    ((measure, student),), (teacher,) = aucs(runs, "student").items(), aucs(runs, "teacher").values()
+    return {
+        "model": model.name,
+        "measure": measure,
+        "student's calls": str(model.calls),
+        "student": f"{student:#.3g}",
+        "teacher": f"{teacher:#.3g}",
+        "student's AUC in the report": mean((run.report_auc for run in runs), ".2f"),
+        "teacher's": mean((run.report_teacher_auc for run in runs), ".2f"),
+        "times as fast at equal quality": mean((run.speed_gain for run in runs), ".1f"),
+    }
 
 
 def aucs(runs: Sequence[Result], role: str) -> dict[str, float]:

@@ -30,8 +30,7 @@ class Trial:
 
     @property
     def folder(self) -> Path:
-        variant = "-" + hashlib.sha256(repr(self.settings).encode()).hexdigest()[:8] if self.settings else ""
-        return self.parent / f"{self.minutes:g}-minutes{variant}" / f"{self.data.name}-{self.seed}"
+        return folder_of(self.data.name, self.parent, self.minutes, self.seed, self.settings)
 
     @property
     def run(self) -> Path:
@@ -57,11 +56,7 @@ class Trial:
             samples = {role: self.sample(role, len(real.unseen)) for role in ("teacher", "student")}
             scores = judges.compare(self.data.kind, real, samples)
             sheets.draw(self.data.kind, {"unseen": real.unseen, **samples}, self.folder / "samples.png")
-            verdicts = json.loads((self.run / "evaluation.json").read_text()).get("verdict", {})
-            student, teacher = (verdicts.get(role, {}) for role in ("student", "teacher"))
-            reported = student.get("auc"), student.get("judge"), teacher.get("auc")
-            gain = speed_gain((self.run / "report.html").read_text())
-            save(Result(scores, len(real.training), len(real.unseen), timing, *reported, gain), record)
+            save(Result(scores, len(real.training), len(real.unseen), timing, *reported(self.run)), record)
         return Result.from_json(json.loads(record.read_text()))
 
     def sample(self, role: str, count: int) -> Examples:
@@ -82,6 +77,18 @@ class Trial:
             code = subprocess.run([program, *arguments], cwd=self.folder, stdout=log, stderr=log).returncode
         if code:
             raise Failure(f"dmd2 {arguments[0]} ended with {code}; see {log.name}")
+
+
+def folder_of(name: str, parent: Path, minutes: float, seed: int, settings: tuple[str, ...]) -> Path:
+    variant = "-" + hashlib.sha256(repr(settings).encode()).hexdigest()[:8] if settings else ""
+    return parent / f"{minutes:g}-minutes{variant}" / f"{name}-{seed}"
+
+
+def reported(run: Path) -> tuple[float | None, str | None, float | None, float | None]:
+    """The fields of a Result that are the run's own words."""
+    verdicts = json.loads((run / "evaluation.json").read_text()).get("verdict", {})
+    student, teacher = (verdicts.get(role, {}) for role in ("student", "teacher"))
+    return student.get("auc"), student.get("judge"), teacher.get("auc"), speed_gain((run / "report.html").read_text())
 
 
 def speed_gain(report: str) -> float | None:

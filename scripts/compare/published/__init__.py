@@ -41,7 +41,7 @@ class Teacher(ABC):
 
     @abstractmethod
     def figures(self, samples: Tensor) -> dict[str, float]:
-        """Of samples for the first rows of `asked`."""
+        """Of samples for the first rows of `asked`. The first is the benchmark's, and the lower, the better."""
 
     @abstractmethod
     def picture(self, samples: Tensor) -> Tensor:

@@ -67,9 +67,9 @@ class Channels(Teacher):
         power = powers(samples).flatten(1)
         strongest = power.topk(power.shape[1] // 20).values.sum(1) / power.sum(1)
         return {
+            "AUC": auc(profiles(self.unseen).tolist(), profiles(samples).tolist()),
             "power": power.mean().item(),
             "share of the strongest 5%": strongest.mean().item(),
-            "AUC": auc(profiles(self.unseen).tolist(), profiles(samples).tolist()),
         }
 
     def picture(self, samples: Tensor) -> Tensor:

@@ -65,8 +65,8 @@ class Digits(Teacher):
         drawn, unseen, seen = (self.classifier[:-2](part).numpy() for part in (images, self.unseen, self.data))
         are_right = self.classifier(images).argmax(1) == self.asked["y"]
         return {
-            "right class, %": 100 * are_right.float().mean().item(),
             "distance to unseen digits": frechet_distance(drawn, unseen),
+            "right class, %": 100 * are_right.float().mean().item(),
             "to training digits": frechet_distance(drawn, seen),
         }
 

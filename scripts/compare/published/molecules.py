@@ -116,10 +116,10 @@ class Molecules(Teacher):
         groups = [slice(first, first + GROUP) for first in range(0, len(samples), GROUP)]
         distinct = sum(len(set(map(Chem.MolToSmiles, drawn[group]))) for group in groups)
         return {
+            "AUC": float(np.mean([auc(self.others[group], fingerprints(drawn[group])) for group in groups])),
             "valid, %": 100 * valid / len(samples),
             "unique, %": 100 * distinct / len(drawn),
             "atoms": float(np.mean([molecule.GetNumAtoms() for molecule in drawn])),
-            "AUC": float(np.mean([auc(self.others[group], fingerprints(drawn[group])) for group in groups])),
         }
 
     def picture(self, samples: Tensor) -> Tensor:

@@ -61,7 +61,8 @@ class Showers(Teacher):
         """Of each shower over Geant4's with the same incident energy."""
         drawn, real = self.deposits(samples).flatten(1), self.deposits(self.unseen[: len(samples)]).flatten(1)
         energies, hits = drawn.sum(1) / real.sum(1), drawn.count_nonzero(1) / real.count_nonzero(1)
-        figures = {"median energy": energies.median(), "mean": energies.mean(), "deviation": energies.std()}
+        figures = {"error of the energy": (energies - 1).abs().mean(), "median energy": energies.median()}
+        figures |= {"mean": energies.mean(), "deviation": energies.std()}
         return {name: figure.item() for name, figure in (figures | {"hits": hits.mean()}).items()}
 
     def picture(self, samples: Tensor) -> Tensor:
