@@ -391,7 +391,7 @@ package struct DPMSolverSampler: TeacherSampler {
 /// Formula, with q = s'/s: x' = D + q² (x - D) + s' √(1 - q²) z. Before that, the corrector takes a step of Langevin's
 /// dynamics, x + 2 r² (D - x) + 2 r s z, where r is the ratio of signal to noise.
 ///
-/// With few steps, its samples vary too little. One that `extrapolates` keeps their variance: it is SDE-DPM-Solver++ 2M.
+/// If it `extrapolates`, it is SDE-DPM-Solver++ 2M. With 20 steps, normal data then get 1.1 of their variance, in place of 0.7.
 package struct AncestralSampler: TeacherSampler {
     private let steps: Int
     private let guidance: Float

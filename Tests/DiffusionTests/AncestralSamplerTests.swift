@@ -30,12 +30,13 @@ struct AncestralSamplerTests {
         #expect(abs(mean - 0.3) < 0.045 && abs(variance - 0.25) < 0.032)
     }
 
-    @Test("With 20 steps, only a sampler that extrapolates keeps the variance")
+    @Test("With 20 steps, a sampler that extrapolates comes nearer to the variance")
     func fewSteps() {
         let variances = [false, true].map { extrapolates in
             samples(0..<4000, steps: 20, extrapolates: extrapolates).reduce(0) { $0 + ($1 - 0.3) * ($1 - 0.3) } / 4000
         }
-        #expect(variances[0] < 0.2 && abs(variances[1] - 0.25) < 0.025, "\(variances)")
+        // The figures are those of the formulas in NumPy, and the limits three standard errors.
+        #expect(abs(variances[0] - 0.170) < 0.012 && abs(variances[1] - 0.277) < 0.019, "\(variances)")
     }
 
     @Test("A sample does not depend on its batch")

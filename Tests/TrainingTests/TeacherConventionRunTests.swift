@@ -79,7 +79,8 @@ struct TeacherConventionRunTests {
     @Test("Beside a mask, no duel can keep the imitation in place of a distilled student")
     func duels() throws {
         try write()
-        let counts = try [[], ["data.mask=''", "data.known=''"]].map {
+        let counts = try [[], ["data.mask=''", "data.known=''", "data.conditions=[kind, known]", "data.values=[x]"]].map
+        {
             BestStudent.samplesForEachExample(of: try configuration(TemporaryRun(), $0).kind)
         }
         #expect(counts[0] == 1 && counts[1] > 1)

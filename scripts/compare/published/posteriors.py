@@ -35,7 +35,7 @@ class Noise(nn.Module):
 
     def forward(self, parameters: Tensor, step: Tensor, outcome: Tensor) -> Tensor:
         phases = torch.outer((step + 1) / STEPS, torch.pi * torch.tensor([1.0, 2, 3]))
-        return self.layers(torch.hstack([parameters, outcome, phases.cos(), phases.sin()]))
+        return self.layers(torch.cat([parameters, outcome, phases.cos(), phases.sin()], 1))
 
 
 class Posterior(Teacher):
