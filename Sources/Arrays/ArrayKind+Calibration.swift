@@ -42,18 +42,21 @@ extension ArrayKind {
         return try JSONDecoder().decode(ArrayTransform.self, from: Data(json))
     }
 
-    private func rows(of student: NetworkWeights, _ transform: ArrayTransform, for conditions: [[Double]]) throws
-        -> [Float]
-    {
+    private func rows(
+        of student: NetworkWeights, _ transform: ArrayTransform, for conditions: [[Double]], first offset: Int = 0,
+        reorder: (Tensor) -> Tensor = { $0 }
+    ) throws -> [Float] {
         let denoiser = Denoiser(configuration.network)
         let sampler = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
         var rows: [Float] = []
         for first in stride(from: 0, to: conditions.count, by: 500) {
             let own = Array(conditions[first...].prefix(500))
             // People's seeds of evaluationNoise must not give the rows of the calibration.
-            BatchedDrawing(denoiser, seed: 0, purpose: .calibrationNoise, batch: own.count, first: first).forEachBatch(
-                of: try transform.condition(own, first: first, seed: 0, sigmaData: sigmaData),
-                { sampler.sample(student, condition: $0, noise: $1) }, use: { rows += $1.elements })
+            BatchedDrawing(denoiser, seed: 0, purpose: .calibrationNoise, batch: own.count, first: offset + first)
+                .forEachBatch(
+                    of: try transform.condition(own, first: first, seed: 0, sigmaData: sigmaData),
+                    { condition, noise in sampler.sample(student, condition: condition) { reorder(noise($0)) } },
+                    use: { rows += $1.elements })
         }
         try NotFinite.check(rows, count: conditions.count, of: "student")
         return rows
@@ -73,18 +76,23 @@ extension ArrayKind {
         let (examples, condition) = try prepared.examples(indices).batch
         let real = transform.quantities(of: examples.elements, sigmaData: sigmaData)
         guard real[0].count <= mostQuantities else { return nil }
-        let drawn = try rows(of: student, transform, for: prepared.conditions(indices))
         let chooser = RowChooser(
             candidates: candidates, real: real, conditionWidth: numberCount, whitening: whiteningMatrix)
-        let sides = [real, calibrated.quantities(of: drawn, sigmaData: sigmaData)].map {
-            chooser.features(of: $0, condition).rows
+        let (conditions, given) = (try prepared.conditions(indices), chooser.features(of: real, condition))
+        func drawn(_ candidate: Int, first: Int) throws -> Tensor {
+            let rows = try rows(of: student, transform, for: conditions, first: first) {
+                chooser.reordered($0, for: candidate)
+            }
+            return chooser.features(of: calibrated.quantities(of: rows, sigmaData: sigmaData), condition)
         }
+        let sides = try [given.rows, drawn(0, first: 0).rows]
         func part(tested: Bool) -> [[[Float]]] {
             sides.map { rows in rows.indices.filter { $0.isMultiple(of: 10) == tested }.map { rows[$0] } }
         }
         let learnt = part(tested: false)
         let fitted = chooser.with(BoostedTrees.trees(positives: learnt[0], negatives: learnt[1]))
         let logits = part(tested: true).map { fitted.logits($0.matrix) }
-        return ROCArea(negatives: logits[1], positives: logits[0]).value >= leastAUC ? fitted : nil
+        guard ROCArea(negatives: logits[1], positives: logits[0]).value >= leastAUC else { return nil }
+        return fitted.balanced(real: given, drawn: try (0..<candidates).map { try drawn($0, first: indices.count) })
     }
 }

@@ -309,6 +309,30 @@ struct TableCodingTests {
         #expect(transform.isIntact && !plain.with(chooser).isIntact)
     }
 
+    @Test("Trees that favour one end of a column leave its distribution as it is, and still choose by a relation")
+    func balance() throws {
+        func normal(_ draw: Int) -> Tensor {
+            RandomStream(seed: 5, purpose: .checkNoise).normal(Shape(8000, 1, 1, 4), step: draw, firstSample: 0)
+        }
+        func values(_ rows: Tensor) -> [[Double]] { rows.reshaped(Shape(8000, 4)).rows.map { $0.map(Double.init) } }
+        let (real, condition) = (values(normal(1)), Condition(labels: Array(repeating: 0, count: 8000)))
+        let fields = ArrayTransform.Fields(values: (0..<4).map { Field(name: "x\($0)") }, conditions: [])
+        let plain = try ArrayTransform(.table, sizes: [4], fields: fields, sample: real.map { ($0, []) }, whitening: 0)
+        // The trees favour rows whose first two numbers are both above their means.
+        var tree = [TreeNode](repeating: TreeNode(), count: TreeNode.count)
+        (tree[3].feature, tree[TreeNode.count - 1].value) = (1, 2)
+        let tilted = RowChooser(candidates: 2, real: real, conditionWidth: 0) { _ in Array(repeating: 0, count: 16) }
+            .with(tree)
+        let features = [normal(1), normal(2), tilted.reordered(normal(2), for: 1)].map {
+            tilted.features(of: values($0), condition)
+        }
+        let shares = [tilted, tilted.balanced(real: features[0], drawn: Array(features[1...]))].map { chooser in
+            let rows = values(plain.with(chooser).choosing(among: { $1(0) }, sigmaData: 1)(condition, normal))
+            return [rows.count { $0[0] > 0 }, rows.count { $0[0] * $0[1] > 0 }].map { Double($0) / 8000 }
+        }
+        #expect(shares[0][0] > 0.57 && abs(shares[1][0] - 0.5) < 0.025 && shares[1][1] > 0.57, "\(shares)")
+    }
+
     @Test("Even an untrained student keeps the relations, in the library and as a C file", arguments: [false, true])
     func libraryAndC(chooses: Bool) throws {
         let (rides, folder) = (Rides(), try TemporaryFolder())

@@ -25,6 +25,7 @@ package struct RowChooser: Sendable, Equatable, Codable {
     private static let slack: Float = 1e-4
     /// A power of two, by which every program multiplies exactly.
     private static let digitScale: Float = 1024, leastUniform: Float = 1e-4
+    private static let fewestRowsInBin = 100, balancingRounds = 8, damping = 5.0
 
     /// One without trees, for the `[quantities]` of real rows. `whitening` makes that matrix from their standardised columns.
     package init(candidates: Int, real: [[Double]], conditionWidth: Int, whitening: ([[Float]]) -> [Float]) {
@@ -109,9 +110,67 @@ package struct RowChooser: Sendable, Equatable, Codable {
         return withExtendedLifetime(features) { logits }
     }
 
+    /// The chooser with a further tree for each quantity, by which the chosen rows have the `real` ones' distribution in it.
+    /// Without them, a few candidates favour the regions in which the student errs least.
+    ///
+    /// `drawn` has the features of each candidate for the conditions of the real rows. The leaves are bins, and move by Newton's
+    /// steps: the rows that a bin lacks, over the sum of w (1 - w), where w is the chance of a candidate in it.
+    package func balanced(real: Tensor, drawn: [Tensor]) -> Self {
+        let (rowCount, leafCount) = (real.shape[0], TreeNode.count / 2)
+        let binCount = min(leafCount, rowCount / Self.fewestRowsInBin)
+        func column(_ quantity: Int, of rows: Tensor) -> [Float] {
+            stride(from: quantity, to: rows.count, by: rows.shape[1]).map { rows.buffer[$0] }
+        }
+        var trees = (0..<quantityCount).map { quantity in
+            let sorted = column(quantity, of: real).sorted()
+            var tree = [TreeNode](repeating: TreeNode(), count: TreeNode.count)
+            // Read from left to right, the inner nodes are the borders between the leaves.
+            for border in 1..<leafCount {
+                let place = (leafCount + border) >> (border.trailingZeroBitCount + 1)
+                tree[place].feature = Int32(quantity)
+                tree[place].value = sorted[max(1, border * binCount / leafCount) * rowCount / binCount]
+            }
+            return tree
+        }
+        let leaves = trees.enumerated().map { quantity, tree in
+            ([real] + drawn).map { rows in
+                column(quantity, of: rows).map { x in
+                    (0..<TreeNode.depth).reduce(1) { place, _ in
+                        2 * place + (x + Self.slack >= tree[place].value ? 1 : 0)
+                    }
+                }
+            }
+        }
+        var odds = drawn.map { logits($0).map { exp(Double($0)) } }
+        for (quantity, own) in repeatElement(leaves.enumerated(), count: Self.balancingRounds).joined() {
+            var lacking = [Double](repeating: 0, count: TreeNode.count)
+            var slopes = lacking.map { _ in Self.damping }
+            for row in 0..<rowCount {
+                let sum = odds.reduce(0) { $0 + $1[row] }
+                lacking[own[0][row]] += 1
+                for candidate in odds.indices {
+                    let (leaf, chance) = (own[1 + candidate][row], odds[candidate][row] / sum)
+                    lacking[leaf] -= chance
+                    slopes[leaf] += chance * (1 - chance)
+                }
+            }
+            let steps = zip(lacking, slopes).map { min(1, max(-1, $0 / $1)) }
+            let factors = steps.map(exp)
+            for leaf in leafCount..<TreeNode.count { trees[quantity][leaf].value += Float(steps[leaf]) }
+            odds = zip(odds, own.dropFirst()).map { zip($0, $1).map { $0 * factors[$1] } }
+        }
+        return with(nodes.numbers + trees.joined())
+    }
+
     /// The places from which a candidate takes the numbers of a noise.
     private func order(of candidate: Int, width: Int) -> [Int] {
         (0..<width).map { ($0 + candidate * max(1, width / candidates)) % width }
+    }
+
+    /// The noise of a candidate, if its sample has this one.
+    package func reordered(_ noise: Tensor, for candidate: Int) -> Tensor {
+        let width = noise.shape.countPerSample
+        return Selection(order(of: candidate, width: width), of: width)(Variable(noise)).value.reshaped(noise.shape)
     }
 
     /// A generator whose rows are the chosen ones of `generate`. `quantities` decodes a batch of rows.
@@ -121,15 +180,13 @@ package struct RowChooser: Sendable, Equatable, Codable {
         { condition, noise in
             let start = noise(0)
             var noises = [0: start]
-            let shape = start.shape
-            let (chosen, width) = (Tensor(uninitialized: shape), shape.countPerSample)
+            let (chosen, width) = (Tensor(uninitialized: start.shape), start.shape.countPerSample)
             var highest = [Float](repeating: -.infinity, count: condition.count)
             for candidate in 0..<candidates {
-                let reorder = Selection(order(of: candidate, width: width), of: width)
                 func own(_ call: Int) -> Tensor {
                     let given = noises[call] ?? noise(call)
                     noises[call] = given
-                    return reorder(Variable(given)).value.reshaped(shape)
+                    return reordered(given, for: candidate)
                 }
                 let (rows, first) = (generate(condition, own), own(0).elements)
                 // The caller refuses them.
