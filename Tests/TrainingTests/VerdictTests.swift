@@ -172,7 +172,8 @@ struct VerdictTests {
     @Test("Where the AUCs cannot rank student and teacher, their duel does")
     func duel() {
         let same = Self.verdict(auc: 0.55)
-        let worth = Self.verdicts(student: same, teacher: [same, same, same], duels: [0.3, 0.1, -0.08]).worth
+        let worth = Self.verdicts(student: same, teacher: [same, same, same], duels: [0.3, 0.1, -0.08]).worth(
+            .init(noun: .row))
         #expect(worth.hasPrefix("With 4 calls, the teacher is better than the student"), "\(worth)")
         #expect(worth.hasSuffix("the teacher's samples are 8% nearer to the real values than the student's."))
     }
@@ -180,7 +181,8 @@ struct VerdictTests {
     @Test("The report names the fewest calls with which the teacher is as good as the student")
     func worth() {
         func worth(_ student: Double, _ teacher: [Double]) -> String {
-            Self.verdicts(student: Self.verdict(auc: student), teacher: teacher.map { Self.verdict(auc: $0) }).worth
+            Self.verdicts(student: Self.verdict(auc: student), teacher: teacher.map { Self.verdict(auc: $0) }).worth(
+                .init(noun: .row))
         }
         #expect(
             worth(0.7, [1, 0.9, 0.705, 0.6])
@@ -188,14 +190,21 @@ struct VerdictTests {
         )
         let few = [0.7, 1, 0.65].map { Self.verdict(auc: $0, examples: 100) }
         #expect(
-            Self.verdicts(student: few[0], teacher: Array(few[1...])).worth
+            Self.verdicts(student: few[0], teacher: Array(few[1...])).worth(.init(noun: .row))
                 == "With 2 calls, the teacher takes 2.00 times as long. It may be as good as the student: this test is too small to show a difference below 0.10 in AUC."
         )
         #expect(worth(0.6, [1, 0.9, 0.7]).hasPrefix("The student is nearer to the data than its teacher with 4 calls"))
         #expect(worth(0.9, [0.8, 0.7]).hasSuffix("better than the student, so the distillation has gained nothing."))
         let far = [9.0, 50, 20, 5].map { Self.verdict(auc: 1, distance: $0) }
-        let byDistance = Self.verdicts(student: far[0], teacher: Array(far[1...])).worth
+        let byDistance = Self.verdicts(student: far[0], teacher: Array(far[1...])).worth(.init(noun: .row))
         #expect(byDistance.hasPrefix("With 4 calls, the teacher is better") && byDistance.contains("by the distance"))
+    }
+
+    @Test("The comparison on few examples does not praise a student that the verdict finds behind its teacher")
+    func overruled() {
+        var verdicts = Self.verdicts(student: Self.verdict(auc: 0.6), teacher: [1, 0.7].map { Self.verdict(auc: $0) })
+        (verdicts.student, verdicts.teacher) = (Self.verdict(auc: 0.85), Self.verdict(auc: 0.78))
+        #expect(verdicts.worth(.init(noun: .row)).hasSuffix("By the larger test above, it is better than the student."))
     }
 
     @Test("The advice depends on the teacher, and a good student gets none")

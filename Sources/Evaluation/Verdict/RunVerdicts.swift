@@ -151,7 +151,7 @@ extension RunVerdicts {
         let count = Self.comparedCount(of: examples)
         return .init(
             title: "Was it worth it? (on \(NumberText.count(count)) \(run.noun.plural))",
-            sentences: [worth] + (advice(run).map { [$0] } ?? []),
+            sentences: [worth(run)] + (advice(run).map { [$0] } ?? []),
             table: [["", "network calls", "ms a sample", "AUC against the student's", "distance", "coverage"]] + rows,
             note:
                 "A plus means that classifiers tell the teacher from the data more easily than the student. Times are those of one rank."
@@ -159,12 +159,19 @@ extension RunVerdicts {
     }
 
     /// Names the fewest calls with which the teacher is as good as the student.
-    var worth: String {
+    func worth(_ run: Circumstances) -> String {
         let (own, teachers) = (comparison[0], comparison.dropFirst())
         let equal = teachers.first { !$0.isWorse(than: own.verdict) }
         let rival = equal ?? comparison[comparison.count - 1]
         let calls = counted(rival.networkCalls, "call")
         let ratio = NumberText.figure(rival.secondsPerExample / own.secondsPerExample)
+        // Some classifiers need more examples than the comparison has.
+        if rival.networkCalls == teachers.last?.networkCalls, !rival.isBetter(than: own.verdict),
+            student.isWorse(than: teacher), !run.samplesAreGiven
+        {
+            return
+                "With \(calls), the teacher takes \(ratio) times as long. By the larger test above, it is better than the student."
+        }
         var measure = ""
         if own.verdict.isSaturated && rival.verdict.isSaturated {
             measure = " This goes by the distance, since classifiers tell both from the data nearly always."
