@@ -53,6 +53,20 @@ struct DiscriminatorTests {
         #expect(abs(second[second.count / 2] - asinh(1)) < 0.01)
     }
 
+    @Test("Parts begin at multiples of 4, and the last one reaches the end")
+    func parts() {
+        let ramp = Tensor((0..<270).map(Float.init), Shape(1, 270))
+        let view = DetailView(ExampleShape(gridSizes: [270]), sample: ramp) { $0 }
+        let firsts = (0...142).map { drawn in
+            view(Variable(ramp), turn(real: ramp).draws.condition, choose: { range, _ in min(drawn, range.upperBound) })
+            {
+                Variable(Tensor(repeating: 0, $0))
+            }.value.elements[0]
+        }
+        // Values are read in units of their median.
+        #expect(Set(firsts.map { (135 * sinh($0)).rounded() }) == [0, 4, 8, 12, 14])
+    }
+
     @Test("A sample is seen as its file would have it")
     func rounding() {
         let whole = Tensor(normal(20, step: 0, times: 3).elements.map { $0.rounded() }, Shape(20, 64))

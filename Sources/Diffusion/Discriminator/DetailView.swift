@@ -17,6 +17,8 @@ package struct DetailView: DiscriminatorView {
 
     /// Detail is local, and a part of about so many cells costs the same in an example of any size.
     private static let mostCells = 256.0
+    /// Parts begin at multiples of this. So the seams between a network's patches lie at the same places in each, and are easy to learn.
+    private static let period = 4
     /// Noise of this many steps lets the discriminator see a slope between two levels.
     private static let noiseSteps: Float = 0.3
     /// More levels than these are as good as none.
@@ -54,7 +56,8 @@ package struct DetailView: DiscriminatorView {
     private func part(_ choose: (ClosedRange<Int>, Int) -> Int) -> Selection {
         let ranges = lattice.sizes.enumerated().map { axis, side in
             let (last, margin) = (neighbourhood.lattice.sizes[axis] - side, side / 4)
-            let first = min(max(choose(0...last + 2 * margin, axis) - margin, 0), last)
+            let drawn = max(choose(0...last + 2 * margin, axis) - margin, 0)
+            let first = min((drawn + Self.period / 2) / Self.period * Self.period, last)
             return first..<first + side
         }
         return Selection(Lattice.points(ranges).flatMap(neighbourhood.places), of: valueCount)
