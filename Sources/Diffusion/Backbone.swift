@@ -57,7 +57,6 @@ extension Backbone {
 
     /// How many of the features must be computed to know the wanted ones.
     package func featureCount(for wanted: [Feature]) -> Int { (features.lastIndex(where: wanted.contains) ?? -1) + 1 }
-
 }
 
 /// A state inside a network that a discriminator can read, as an image of many channels.

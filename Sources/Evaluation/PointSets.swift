@@ -107,8 +107,7 @@ package struct ModeCoverage: Sendable, Equatable {
                     return sum + difference * difference
                 }
             }
-            var best = 0
-            for index in distances.indices where distances[index] < distances[best] { best = index }
+            let best = distances.indices.min { distances[$0] < distances[$1] } ?? 0
             nearest[best] += 1
             let reach = Self.radius * modes[best].deviation
             if distances[best] <= reach * reach { close[best] += 1 }

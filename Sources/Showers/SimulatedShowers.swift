@@ -155,7 +155,6 @@ private struct RadialProfile {
     }
 }
 
-/// An array whose examples are computed on demand.
 /// The generator of Steele, Lea and Flood 2014. Each stream is a function of the seed and its number.
 struct SplitMix64: RandomNumberGenerator {
     private var state: UInt64

@@ -10,8 +10,8 @@ package struct CriticNetwork: Sendable {
     /// The adapters that student and critic train instead of the denoiser's weights; nil if they train all of these.
     package let adapters: LowRankAdapters?
     private let head: DiscriminatorHead?
-    /// They condition the network on the student's call. Nil without this condition.
-    private let callVectors: CallVectors?
+    /// A learned vector for each of the student's `calls`, `[channels, calls]`, at first zero. Nil if it does not tell them apart.
+    private let callVectors: LinearLayer?, calls: Int
     /// The weights of denoiser and head that are trained. Further losses may append their own.
     package var layout: ParameterLayout
     /// The student's trained weights.
@@ -23,15 +23,17 @@ package struct CriticNetwork: Sendable {
         _ denoiser: Denoiser, adapters: LowRankAdapters? = nil, headGroups: Int? = 32,
         calls: Int = 1
     ) {
-        (self.denoiser, self.adapters) = (denoiser, adapters)
+        (self.denoiser, self.adapters, self.calls) = (denoiser, adapters, calls)
         let network = denoiser.backbone
         var layout = adapters?.layout ?? denoiser.layout
         head = headGroups.flatMap { groups in
-            network.headFeature.map { DiscriminatorHead(&layout, "head", of: $0, groups: groups) }
+            network.headFeature.map { DiscriminatorHead(&layout, of: $0, groups: groups) }
         }
         callVectors =
             calls > 1 && network.embeddingChannels > 0
-            ? CallVectors(&layout, calls: calls, channels: network.embeddingChannels) : nil
+            ? LinearLayer(
+                &layout, "call", inputs: calls, outputs: network.embeddingChannels, hasBias: false, initializer: .zeros)
+            : nil
         self.layout = layout
     }
 
@@ -76,7 +78,8 @@ package struct CriticNetwork: Sendable {
     /// The denoiser for images from call `call` of the student, and for images that are compared with them.
     package func denoiser(ofCall call: Int) -> Denoiser {
         guard let callVectors else { return denoiser }
-        let network = CallAwareNetwork(network: denoiser.backbone, vectors: callVectors, call: call)
+        let oneHot = (0..<calls).map { Float($0 == call ? 1 : 0) }
+        let network = CallAwareNetwork(network: denoiser.backbone, vectors: callVectors, call: oneHot)
         var own = Denoiser(network, denoiser.preconditioning, imageShape: denoiser.imageShape)
         (own.mask, own.classEntries) = (denoiser.mask, denoiser.classEntries)
         return own
@@ -104,38 +107,34 @@ package struct CriticNetwork: Sendable {
 /// Other sizes lead to 3x3, 2x2 or 1x1 instead of 4x4, and get a convolution of that size. Halving an odd side rounds down,
 /// but the kernel of 4 still reads every pixel.
 package struct DiscriminatorHead: Sendable {
-    private var stages: [(convolution: ConvolutionLayer, norm: NormalizationLayer)] = []
+    private let stages: [(convolution: ConvolutionLayer, norm: NormalizationLayer)]
     private let output: ConvolutionLayer
     /// What it reads.
     let feature: Feature
 
-    /// Adds its weights, `name.0.weight` and so on, to the layout.
+    /// Adds its weights, `head.0.weight` and so on, to the layout.
     ///
     /// Traps: if the feature is not square.
-    init(_ layout: inout ParameterLayout, _ name: String, of feature: Feature, groups: Int) {
+    init(_ layout: inout ParameterLayout, of feature: Feature, groups: Int) {
         precondition(feature.height == feature.width, "DiscriminatorHead: \(feature) is not square")
         self.feature = feature
         let channels = feature.channels
-        // The indices in the names count convolution, normalisation and activation, as in a PyTorch Sequential.
-        var index = 0
-        func stage(_ layout: inout ParameterLayout, kernel: Int, stride: Int, padding: Int)
-            -> (ConvolutionLayer, NormalizationLayer)
-        {
-            defer { index += 3 }
-            return (
-                ConvolutionLayer(
-                    &layout, "\(name).\(index)", inputs: channels, outputs: channels, kernel: kernel, stride: stride,
-                    padding: padding),
-                NormalizationLayer(&layout, "\(name).\(index + 1)", channels: channels, groups: groups)
-            )
-        }
         var size = feature.height
+        var windows: [(kernel: Int, stride: Int, padding: Int)] = []
         while size > 4 {
-            stages.append(stage(&layout, kernel: 4, stride: 2, padding: 1))
+            windows.append((4, 2, 1))
             size /= 2
         }
-        stages.append(stage(&layout, kernel: size, stride: size, padding: 0))
-        output = ConvolutionLayer(&layout, "\(name).\(index)", inputs: channels, outputs: 1, kernel: 1)
+        windows.append((size, size, 0))
+        // The indices in the names count convolution, normalisation and activation, as in a PyTorch Sequential.
+        stages = windows.enumerated().map { number, window in
+            let convolution = ConvolutionLayer(
+                &layout, "head.\(3 * number)", inputs: channels, outputs: channels, kernel: window.kernel,
+                stride: window.stride, padding: window.padding)
+            let norm = NormalizationLayer(&layout, "head.\(3 * number + 1)", channels: channels, groups: groups)
+            return (convolution, norm)
+        }
+        output = ConvolutionLayer(&layout, "head.\(3 * windows.count)", inputs: channels, outputs: 1, kernel: 1)
     }
 
     /// Shapes: x `[N, h, w, channels]`, result `[N, 1, 1, 1]`.
@@ -148,24 +147,6 @@ package struct DiscriminatorHead: Sendable {
     }
 }
 
-/// A learned vector for each call of the student. All of them start at zero.
-struct CallVectors {
-    private let map: LinearLayer
-    private let calls: Int
-
-    /// Adds `call.weight` `[channels, calls]` to the layout.
-    init(_ layout: inout ParameterLayout, calls: Int, channels: Int) {
-        self.calls = calls
-        map = LinearLayer(&layout, "call", inputs: calls, outputs: channels, hasBias: false, initializer: .zeros)
-    }
-
-    /// The vector of call `call`, `count` times. Result: `[count, channels]`.
-    func callAsFunction(_ call: Int, count: Int, _ weights: BoundWeights) -> Variable {
-        let oneHot = (0..<count).flatMap { _ in (0..<calls).map { Float($0 == call ? 1 : 0) } }
-        return map(Variable(Tensor(oneHot, Shape(count, calls))), weights.ofOwnLayers)
-    }
-}
-
 /// A critic's network, conditioned on the student's call that made its images: the call's vector is added to the
 /// embedding.
 ///
@@ -173,8 +154,9 @@ struct CallVectors {
 /// learns their mixture, and then corrects the last call for the faults of the first.
 struct CallAwareNetwork: Backbone {
     let network: any Backbone
-    let vectors: CallVectors
-    let call: Int
+    let vectors: LinearLayer
+    /// One-hot.
+    let call: [Float]
 
     var layout: ParameterLayout { network.layout }
     var features: [Feature] { network.features }
@@ -183,7 +165,8 @@ struct CallAwareNetwork: Backbone {
 
     func embed(_ noiseLevels: [Float], _ condition: Condition, _ weights: BoundWeights) -> Embedding {
         var embedding = network.embed(noiseLevels, condition, weights)
-        embedding.vector = add(embedding.vector, vectors(call, count: embedding.vector.shape[0], weights))
+        let calls = [[Float]](repeating: call, count: embedding.vector.shape[0]).matrix
+        embedding.vector = add(embedding.vector, vectors(Variable(calls), weights.ofOwnLayers))
         return embedding
     }
 

@@ -49,8 +49,8 @@ package struct RealObservables: Sendable {
     private var medians: [Float] = [], spreads: [Float] = []
     /// `[width, width]` and `[width]`. For wide rows, the first is only the diagonal, `[width]`.
     private var decorrelation = Tensor(uninitialized: Shape(0)), offsets = Tensor(uninitialized: Shape(0))
-    /// `[examples, width]`.
-    private var rows = Tensor(uninitialized: Shape(0))
+    /// The numbers of a row.
+    private var width = 0
 
     /// Added to each variance, as a share of 1. It limits how much a relation that holds exactly is magnified.
     private static let ridge = 2e-3
@@ -70,13 +70,13 @@ package struct RealObservables: Sendable {
             spreads.append(
                 max(1e-2, (own.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Float(own.count)).squareRoot()))
         }
-        rows = rows(values: all, condition)
-        (decorrelation, offsets) = Self.decorrelation(of: rows)
+        let real = rows(values: all, condition)
+        width = real.shape[1]
+        (decorrelation, offsets) = Self.decorrelation(of: real)
     }
 
-    /// The observables of an example, and the numbers of its row.
+    /// The observables of an example.
     package var count: Int { medians.count }
-    package var width: Int { rows.shape[1] }
 
     /// The observables of examples `[N, ...]`, as `[N, count]`.
     package func values(of examples: Tensor, _ condition: Condition) -> [Float] {

@@ -14,9 +14,6 @@ package struct StudentLoss: Hashable, Sendable {
     package var normName: String { "unweighted_gradient.\(name)" }
 }
 
-/// A mean over about 50 updates.
-func runningMean(_ mean: Double, with value: Double) -> Double { 0.98 * mean + (1 - 0.98) * value }
-
 /// Weighs losses by the size of their gradients instead of by fixed numbers, which depend on the data and change during a run.
 ///
 /// Formula: a loss gets the weight share · |matching gradient| / |its gradient|, with running means of the norms at an image
@@ -52,9 +49,9 @@ package struct GradientShares: Sendable {
     /// The losses whose norms it needs.
     package var losses: [StudentLoss] { shares.isEmpty ? [] : [.matching] + shares.keys.sorted { $0.name < $1.name } }
 
-    /// Notes the mean norm of a loss's gradient in a whole batch.
+    /// Notes the mean norm of a loss's gradient in a whole batch. The running mean spans about 50 updates.
     package mutating func note(_ norm: Double, of loss: StudentLoss) {
-        if norm > 0 { norms[loss] = runningMean(norms[loss] ?? norm, with: norm) }
+        if norm > 0 { norms[loss] = 0.98 * (norms[loss] ?? norm) + (1 - 0.98) * norm }
     }
 
     /// The factor for the gradient of a loss in a microbatch with these norms; nil if its weight is fixed.

@@ -1,10 +1,9 @@
 /// Counts of values between edges. The last bin includes its upper edge, and values outside do not count.
 package struct Histogram: Sendable, Equatable {
-    package let edges: [Double]
     package private(set) var counts: [Int]
 
     package init(_ values: [Float], edges: [Double]) {
-        (self.edges, counts) = (edges, edges.dropFirst().map { _ in 0 })
+        counts = edges.dropFirst().map { _ in 0 }
         for value in values.lazy.map(Double.init) where value >= edges[0] && value <= edges[counts.count] {
             var (low, high) = (0, counts.count)
             while high - low > 1 {

@@ -53,10 +53,6 @@ package struct ImageClassifier: Sendable {
     /// The features of images, after their activation: what the last layer sees.
     ///
     /// Shapes: images `[N, H, W, imageChannels]`, values in -1...1; result `[N, 64]`.
-    package func features(_ images: Variable, _ weights: BoundWeights) -> Variable {
-        weights.compute("features", [images]) { [features($0[0], in: $1)] }[0]
-    }
-
     private func features(_ images: Variable, in weights: BoundWeights) -> Variable {
         var x = input(images, weights)
         for block in blocks { x = block.convolution(block.norm(x, weights, activates: true), weights) }
