@@ -142,6 +142,12 @@ package func energyDistance(_ generated: Tensor, to real: Tensor) -> Double {
         - sumOfDistances(to: generated) / Double(max(1, count * (count - 1)))
 }
 
+/// The ``energyDistance(_:to:)`` of each of so many equal groups of the rows. Their scatter shows what chance does.
+package func energyDistances(_ generated: Tensor, inGroups groups: Int, to real: Tensor) -> [Double] {
+    let size = generated.shape[0] / groups
+    return (0..<groups).map { energyDistance(generated.samples($0 * size..<($0 + 1) * size), to: real) }
+}
+
 /// A distance for rows, in which halving a small error gains as much as halving a large one. So a narrow posterior is learnt as well as a wide
 /// one, and a student that cannot jump between two modes chooses one, where squares would draw it to the middle.
 ///

@@ -68,7 +68,7 @@ package protocol DataKind: Sendable {
     /// The transform between array values and network inputs; nil for images.
     func transform() throws(CheckpointError) -> ArrayTransform?
 
-    /// What the losses on observables compare. `examples` are those that the networks learn, and `sample` has a few of them. By
+    /// What the discriminator reads, and what chooses the best student. `examples` are those that the networks learn, and `sample` has a few of them. By
     /// default they follow from the shape.
     func observables(of examples: any ExampleSource, sample: [[Float]]) -> any ExampleObservables
 
@@ -154,7 +154,6 @@ extension DataKind {
             pictures.elements, labels: sheet.rows, rows: sheet.rowCount, height: pictures.shape[1],
             width: pictures.shape[2], channels: pictures.shape[3])
     }
-
 }
 
 /// Some examples in the networks' numbers, and observables that take as long as those of the run will. It has the run's

@@ -58,12 +58,10 @@ package struct SamplerChoice {
         let distances = try candidates.map { candidate in
             let samples = try teacher.samples(
                 0..<count, of: condition, with: run.sampler(candidate.sampler, steps: candidate.steps, guidance: 1))
-            let (rows, size) = (observables.rows(of: samples, condition), count / Self.groups)
-            let areFinite = rows.elements.allSatisfy(\.isFinite)
-            return (0..<Self.groups).map {
-                areFinite
-                    ? energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: target) : .infinity
-            }
+            let rows = observables.rows(of: samples, condition)
+            return rows.elements.allSatisfy(\.isFinite)
+                ? energyDistances(rows, inGroups: Self.groups, to: target)
+                : [Double](repeating: .infinity, count: Self.groups)
         }
         return candidates[Self.nearest(distances)]
     }
@@ -73,13 +71,10 @@ package struct SamplerChoice {
     /// A sampler that fails in some groups makes the gains scatter as much as it raises them. So their variance counts at most as
     /// that between two samplers like the challenger.
     package static func nearest(_ distances: [[Double]]) -> Int {
-        func moments(_ values: [Double]) -> (mean: Double, variance: Double) {
-            let mean = values.reduce(0, +) / Double(values.count)
-            return (mean, values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(values.count - 1))
-        }
-        return distances.indices.reduce(0) { best, other in
-            let gain = moments(zip(distances[best], distances[other]).map(-))
-            let variance = min(gain.variance, 2 * moments(distances[other]).variance)
+        distances.indices.reduce(0) { best, other in
+            let gains: [Double] = zip(distances[best], distances[other]).map(-)
+            let gain = gains.sampleMoments
+            let variance = min(gain.variance, 2 * distances[other].sampleMoments.variance)
             let error = (variance / Double(distances[other].count)).squareRoot()
             return gain.mean == .infinity || gain.mean > clearErrors * error ? other : best
         }

@@ -207,8 +207,9 @@ package struct BatchFiles: Sendable {
         return values
     }
 
+    /// If it fails, the next launch hashes the file, and makes it again if it must.
     private func values(_ range: Range<Int>, in path: String) throws(CheckpointError) -> ArraySlice<Float> {
-        try distrusting(path) { () throws(CheckpointError) in
+        do throws(CheckpointError) {
             let (file, checksums) = try openFiles.file(path)
             let blocks = BlockChecksums.blocks(around: range, of: file.entries[Self.images]?.elementCount ?? 0)
             let values = try file.values(Self.images, range: blocks)
@@ -216,14 +217,7 @@ package struct BatchFiles: Sendable {
                 throw .damaged(path: path, reason: "its content does not match its checksums")
             }
             return values.dropFirst(range.lowerBound - blocks.lowerBound).prefix(range.count)
-        }
-    }
-
-    /// If `read` fails, the next launch hashes the file, and makes it again if it must.
-    private func distrusting<Values, Failure>(_ path: String, read: () throws(Failure) -> Values) throws(Failure)
-        -> Values
-    {
-        do { return try read() } catch {
+        } catch {
             BlockChecksums.outdate(of: path)
             unlink(indexPath)
             throw error

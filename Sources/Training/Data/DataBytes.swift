@@ -24,7 +24,6 @@ extension DataKind {
 }
 
 extension RunConfiguration {
-
     /// The most examples of `width` numbers that a rank reads at once for statistics: 600 MB in float64, but at least 16.
     package func mostSampledExamples(width: Int) -> Int { max(16, 75_000_000 / width) }
 }

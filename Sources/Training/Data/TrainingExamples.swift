@@ -59,12 +59,7 @@ package struct TrainingExamples: Sendable {
         )
     }
 
-    /// Returns the labels and captions of some samples. Samples are numbered as in ``batch(first:count:)``.
-    func condition(ofSamples samples: [Int]) throws(DatasetError) -> Condition {
-        try gather(indices(samples)).condition
-    }
-
-    /// The indices of such samples in the data set.
+    /// The indices in the data set of some samples, which are numbered as in ``batch(first:count:)``.
     func indices(_ samples: some Sequence<Int>) -> [Int] {
         samples.map { sample in
             let index = order.sample(at: sample).index

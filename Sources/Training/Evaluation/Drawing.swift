@@ -10,13 +10,13 @@ package final class Drawing {
     let role: String
     let networkCalls: Int
     let condition: Condition
+    let generate: BatchedDrawing.Generator
     /// They take the place of the generator's.
     var given: Tensor?
     /// The time of this rank's fastest batch, for one example.
     private(set) var secondsPerExample = Double.infinity
 
     private let batches: BatchedDrawing, batch: Int
-    private let generate: BatchedDrawing.Generator
     private var kept: [Int: Tensor] = [:]
     static let mostKeptNumbers = 1 << 25
 

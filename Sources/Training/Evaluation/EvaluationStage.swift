@@ -15,23 +15,6 @@ package struct GeneratorPair {
     package let student: NetworkWeights
     let studentSampler: StudentSampler
     let teacherSampler: any TeacherSampler
-
-    /// The teacher's samples. Its sampler starts from noise number 0, which is standard normal.
-    func teacherSamples(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
-        samples(with: teacherSampler, condition: condition, noise: noise(0))
-    }
-
-    /// Those of any sampler, clipped as the student's are.
-    func samples(with sampler: any TeacherSampler, condition: Condition, noise: Tensor) -> Tensor {
-        teacher.clipped(
-            sampler.sample(teacher.denoiser, teacher.weights, noise: noise, condition: condition), condition)
-    }
-
-    /// The student's samples. The first call starts from the same noise. Each further call adds noise with the next
-    /// number.
-    func studentSamples(condition: Condition, noise: (Int) -> Tensor) -> Tensor {
-        studentSampler.sample(student, condition: condition, noise: noise)
-    }
 }
 
 /// The stage `evaluate`, in which a ``DataKind`` compares student and teacher. The ranks share the drawing and the
@@ -45,7 +28,7 @@ package final class EvaluationStage {
     package let samples: SampleWriter
     package let ranks: SharedWork
 
-    private let configuration: RunConfiguration
+    private var configuration: RunConfiguration { ranks.configuration }
     private let control: any ControlLink
     /// The number of this stage, and of all stages.
     private let place: (index: Int, count: Int)
@@ -54,15 +37,11 @@ package final class EvaluationStage {
     private static let name = RunStage.evaluate.rawValue
 
     init(
-        _ job: Job, _ generators: GeneratorPair, examples: TrainingExamples, pictureMeasures: PictureMeasures?,
-        ranks: SharedWork,
-        control: any ControlLink, place: (index: Int, count: Int)
+        _ kind: any DataKind, _ generators: GeneratorPair, examples: TrainingExamples,
+        pictureMeasures: PictureMeasures?, ranks: SharedWork, control: any ControlLink, place: (index: Int, count: Int)
     ) {
-        (self.generators, self.examples, self.pictureMeasures, self.ranks) = (
-            generators, examples, pictureMeasures, ranks
-        )
-        (samples, configuration) = (SampleWriter(kind: job.kind), job.kind.configuration)
-        (self.control, self.place) = (control, place)
+        (self.generators, self.examples, self.pictureMeasures) = (generators, examples, pictureMeasures)
+        (samples, self.ranks, self.control, self.place) = (SampleWriter(kind: kind), ranks, control, place)
     }
 
     /// True on rank 0, which calls ``finish(_:judged:hasCategories:illustrate:)``.
@@ -91,18 +70,20 @@ package final class EvaluationStage {
         return try rows(of: drawings(condition), count: condition.count, width: width)
     }
 
+    /// Both start from noise number 0. Each further call of the student adds noise with the next number.
     func drawings(_ condition: Condition) -> TeacherAndStudent<Drawing> {
-        let calls = generators.studentSampler.networkCalls
-        return .init(
-            teacher: drawing(condition, with: generators.teacherSampler),
-            student: Drawing(
-                "student", networkCalls: calls, condition, configuration, generate: generators.studentSamples)
-        )
+        let (sampler, weights) = (generators.studentSampler, generators.student)
+        let student = Drawing("student", networkCalls: sampler.networkCalls, condition, configuration) {
+            sampler.sample(weights, condition: $0, noise: $1)
+        }
+        return .init(teacher: drawing(condition, with: generators.teacherSampler), student: student)
     }
 
+    /// The teacher's samples with any sampler, clipped as the student's are.
     func drawing(_ condition: Condition, with sampler: any TeacherSampler) -> Drawing {
-        Drawing("teacher", networkCalls: sampler.networkCalls, condition, configuration) { [generators] in
-            generators.samples(with: sampler, condition: $0, noise: $1(0))
+        let teacher = generators.teacher
+        return Drawing("teacher", networkCalls: sampler.networkCalls, condition, configuration) { known, noise in
+            teacher.clipped(sampler.sample(teacher.denoiser, teacher.weights, noise: noise(0), condition: known), known)
         }
     }
 
@@ -201,18 +182,18 @@ package final class EvaluationStage {
     /// Draws a sheet with both generators. For each caption, there is also a picture that shows both results. Collective; only
     /// rank 0 gets them.
     package func draw(_ sheet: SampleSheet) throws -> [ReportContents.Grid] {
-        let batch = configuration.evaluate.batch
-        let teacher = try samples.pictures(sheet, batch: batch, ranks, generators.teacherSamples).get()
-        let student = try samples.pictures(sheet, batch: batch, ranks, generators.studentSamples).get()
+        let (batch, drawn) = (configuration.evaluate.batch, drawings(sheet.condition))
+        let teacher = try samples.pictures(sheet, batch: batch, ranks, drawn.teacher.generate).get()
+        let student = try samples.pictures(sheet, batch: batch, ranks, drawn.student.generate).get()
         guard isLead else { return [] }
         let kind = samples.kind
         let sheets = [
             try samples.write(
                 kind.raster(of: teacher, sheet), name: "teacher",
-                "Teacher, \(generators.teacherSampler.networkCalls) network calls"),
+                "Teacher, \(drawn.teacher.networkCalls) network calls"),
             try samples.write(
                 kind.raster(of: student, sheet), name: "student",
-                "Student, \(counted(generators.studentSampler.networkCalls, "network call"))"),
+                "Student, \(counted(drawn.student.networkCalls, "network call"))"),
         ]
         let pair = SampleSheet(count: 2, columns: 2)
         return try sheets

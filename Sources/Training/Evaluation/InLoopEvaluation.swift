@@ -49,8 +49,8 @@ final class InLoopMeasurement {
         let labels = requestedClasses(
             configuration.evaluate.inLoopImages, like: examples.source.labels, classes: configuration.network.classes)
         let rows = try ranks.drawnRows(
-            Condition(labels: labels), width: measures.width, measures.describe, report: report
-        ) { stage.sampler.sample(student, condition: $0, noise: $1) }
+            stage.sampler, student, Condition(labels: labels), width: measures.width, report: report
+        ) { samples, _ in measures.describe(samples) }
         let figures = try measures.figures(of: rows, labels: labels)
         guard ranks.communicator.rank == 0 else { return [] }
         return [

@@ -40,17 +40,18 @@ package struct SharedWork {
         return try zip(computed, ranks).map { try communicator.broadcast(value: $0, from: $1)[0] }
     }
 
-    /// Draws an example for each part of `condition`, and returns the `width` numbers by which `describe` describes each.
+    /// Lets a student draw an example for each part of `condition`, and returns the `width` numbers by which `describe` describes each.
     /// The noise of an example depends only on the seed and on its place. Collective.
     func drawnRows(
-        _ condition: Condition, width: Int, _ describe: (Tensor) -> [Float],
-        report: () -> Void, generate: BatchedDrawing.Generator
+        _ sampler: StudentSampler, _ student: NetworkWeights, _ condition: Condition, width: Int, report: () -> Void,
+        describe: (Tensor, Condition) -> [Float]
     ) throws -> [Float] {
         let drawing = BatchedDrawing(
             Denoiser(configuration.network), seed: configuration.run.seed, purpose: .evaluationNoise,
             batch: configuration.evaluate.batch)
-        return try rows(condition.count, width: width, report: { _ in report() }) {
-            describe(drawing.images($0, of: condition, generate))
+        return try rows(condition.count, width: width, report: { _ in report() }) { range in
+            let samples = drawing.images(range, of: condition) { sampler.sample(student, condition: $0, noise: $1) }
+            return describe(samples, condition[range])
         }
     }
 }

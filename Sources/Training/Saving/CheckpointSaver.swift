@@ -186,9 +186,9 @@ final class CheckpointSaver {
 /// How often, and after how many seconds, the save at the end of a stage is tried again.
 package struct SaveRetry: Sendable {
     /// The pause between two attempts.
-    package var seconds = 10.0
+    let seconds: Double
     /// The number of attempts, including the first. By default, they take half an hour.
-    package var attempts = 180
+    let attempts: Int
 
     package init(seconds: Double = 10, attempts: Int = 180) {
         (self.seconds, self.attempts) = (seconds, attempts)

@@ -285,6 +285,8 @@ struct FileReaders {
 }
 
 extension Checkpoint {
+    /// True if it is from the end of its stage.
+    var isComplete: Bool { manifest.metadata[StageState.completeKey] == "true" }
     /// True if its stage went on after it was saved, or has yet to.
     package var isIntermediate: Bool { manifest.metadata[StageState.completeKey] == "false" }
 }

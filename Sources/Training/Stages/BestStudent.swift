@@ -77,7 +77,7 @@ package final class BestStudent {
         real = observables.withDecorrelated(Variable(observables.rows(of: examples, known))).value
         // Against themselves, the N rows have 2 d (N - 1) / N - d, where d is that term.
         distanceWithinData = energyDistance(real, to: real) / max(0.5, 1 - 2 / Double(real.shape[0]))
-        condition = try learnt.condition(ofSamples: Array(0..<count))
+        condition = try learnt.gather(learnt.indices(0..<count)).condition
         (self.stage, self.observables, self.ranks, seenUpdates) = (stage, observables, ranks, stage.studentUpdates)
         interval = max(1, settings.distil.studentUpdates / Self.comparisons)
     }
@@ -92,20 +92,14 @@ package final class BestStudent {
         func values(of weights: OwnedValues, for conditions: [Condition]) throws -> [[Float]] {
             let student = try steps.whole(weights, of: 0)
             return try conditions.map { condition in
-                try ranks.drawnRows(condition, width: observables.count, \.elements, report: report) {
-                    let values = observables.values(of: stage.sampler.sample(student, condition: $0, noise: $1), $0)
-                    return Tensor(values, Shape($0.count, observables.count))
+                try ranks.drawnRows(stage.sampler, student, condition, width: observables.count, report: report) {
+                    observables.values(of: $0, $1)
                 }
             }
         }
         let drawn = try values(of: stage.average, for: [condition, duel?.condition].compactMap(\.self))
         let rows = observables.withDecorrelated(Variable(observables.rows(values: drawn[0], condition))).value
-        let size = condition.count / Self.groups
-        let distances = (0..<Self.groups).map {
-            energyDistance(rows.samples($0 * size..<($0 + 1) * size), to: real)
-        }
-        let mean = distances.reduce(0, +) / Double(Self.groups)
-        let variance = distances.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(Self.groups - 1)
+        let (mean, variance) = energyDistances(rows, inGroups: Self.groups, to: real).sampleMoments
         var figures = [Float(mean - distanceWithinData), Float((variance / Double(Self.groups)).squareRoot())]
         if let duel, let best = stage.best {
             let result = ConditionalDuel(

@@ -78,8 +78,7 @@ package struct StoredTeacher {
             try reader.read(TensorDestination(stored, value))
         }
         weights.update { _ in }
-        step = found.manifest.step
-        isComplete = found.manifest.metadata[StageState.completeKey] == "true"
+        (step, isComplete) = (found.manifest.step, found.isComplete)
     }
 }
 

@@ -25,19 +25,17 @@ extension RunConfiguration {
                 try model.checkFiles()
                 return try model.denoiserSHA256()
             }
-            try checkTeacher(sha256: bound.teacher.weightsSHA256)
-            return bound
-        }
-        if let graph = network.graph {
+        } else if let graph = network.graph {
             bound.teacher.weightsSHA256 = try readTeacherFile(into: NetworkWeights(graph.layout))
-            return bound
-        }
-        do {
-            let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
-            _ = try NetworkWeights.places(of: network.makeBackbone().layout, in: [file], storedName: file.storedName)
-            bound.teacher.weightsSHA256 = try file.sha256()
-        } catch {
-            throw .unusable(error)
+        } else {
+            do {
+                let file = try SafetensorsFile(weights: ShippedWeights.path(of: teacher.weights))
+                let layout = network.makeBackbone().layout
+                _ = try NetworkWeights.places(of: layout, in: [file], storedName: file.storedName)
+                bound.teacher.weightsSHA256 = try file.sha256()
+            } catch {
+                throw .unusable(error)
+            }
         }
         try checkTeacher(sha256: bound.teacher.weightsSHA256)
         return bound

@@ -95,10 +95,7 @@ package struct TeacherTrial {
         }
         let isShrunk = shrunk.reduce(0, +) < average.reduce(0, +)
         let rival = isShrunk ? shrunk : average
-        let differences = zip(teacher, rival).map { $0 - $1 }
-        let difference = differences.reduce(0, +) / Double(count)
-        let variance =
-            differences.reduce(0) { $0 + ($1 - difference) * ($1 - difference) } / Double(max(count - 1, 1))
+        let (difference, variance) = zip(teacher, rival).map { $0 - $1 }.sampleMoments
         let standardError = (variance / Double(count)).squareRoot()
         return Level(
             sigma: sigma, ratio: teacher.reduce(0, +) / rival.reduce(0, +),

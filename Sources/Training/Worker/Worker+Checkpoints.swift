@@ -7,12 +7,6 @@ import Foundation
 import Logging
 
 extension Worker {
-    /// The point from which a stage goes on.
-    struct StartingPoint {
-        var step: Int
-        var isComplete: Bool
-    }
-
     /// The seconds for which a rank looks for the checkpoint that rank 0 has found.
     static let agreementSeconds = 60.0
 
@@ -24,7 +18,7 @@ extension Worker {
     /// Throws: if ranks disagree about what is on the disk, or the checkpoint does not fit the networks.
     func restore(
         _ stage: some TrainingStage, _ state: StageState, _ nodes: NodePlace?, bindings: [String: String]
-    ) throws -> StartingPoint {
+    ) throws -> (step: Int, isComplete: Bool) {
         control.report(
             ProgressReport(stage: stage.name, step: 0, totalSteps: stage.plannedSteps, phase: .starting))
         let store = folder.checkpoints(of: stage.name)
@@ -42,26 +36,19 @@ extension Worker {
         }
         let sharedStep = shared?.checkpoint.manifest.step ?? 0
         let onNodes = try nodes.flatMap { try completeOnNodes(stage.name, $0, after: sharedStep) }
-        guard let found = onNodes ?? shared else { return StartingPoint(step: 0, isComplete: false) }
-        try check(found.checkpoint, bindings)
-        try state.load(found, communicator)
-        return startingPoint(stage.name, found.checkpoint)
-    }
-
-    private func check(_ candidate: Checkpoint, _ bindings: [String: String]) throws(CheckpointError) {
+        guard let found = onNodes ?? shared else { return (0, false) }
+        let manifest = found.checkpoint.manifest
         for (key, value) in bindings {
-            guard let stored = candidate.manifest.metadata[key], stored != value else { continue }
-            throw .mismatch(path: candidate.folder, reason: "its \(key) is \(stored), but this run has \(value)")
+            guard let stored = manifest.metadata[key], stored != value else { continue }
+            throw CheckpointError.mismatch(
+                path: found.checkpoint.folder, reason: "its \(key) is \(stored), but this run has \(value)")
         }
-    }
-
-    private func startingPoint(_ stage: String, _ checkpoint: Checkpoint) -> StartingPoint {
-        let manifest = checkpoint.manifest
+        try state.load(found, communicator)
         if communicator.rank == 0 {
             let place = manifest.isOnNodes == true ? ", kept on the machines" : ""
-            logger.info("\(stage): going on from step \(manifest.step)\(place)")
+            logger.info("\(stage.name): going on from step \(manifest.step)\(place)")
         }
-        return StartingPoint(step: manifest.step, isComplete: manifest.metadata[StageState.completeKey] == "true")
+        return (manifest.step, found.checkpoint.isComplete)
     }
 
     /// The newest committed checkpoint whose files have the right lengths. Rank 0 chooses it. The other ranks must find

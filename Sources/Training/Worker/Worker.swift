@@ -147,7 +147,7 @@ package final class Worker {
                 teacherSampler: configuration.teacherSampler)
             try kind.evaluate(
                 EvaluationStage(
-                    job, generators, examples: data, pictureMeasures: measures, ranks: sharedWork, control: control,
+                    kind, generators, examples: data, pictureMeasures: measures, ranks: sharedWork, control: control,
                     place: (index(of: RunStage.evaluate.rawValue), stageCount)))
         }
         return .finished
