@@ -108,10 +108,7 @@ struct OutputFile: ~Copyable {
     }
 
     mutating func write(_ bytes: [UInt8]) throws(CheckpointError) {
-        let outcome = bytes.withUnsafeBytes { buffer in
-            Result { () throws(CheckpointError) in try write(buffer) }
-        }
-        try outcome.get()
+        try bytes.span.withUnsafeBytes { buffer throws(CheckpointError) in try write(buffer) }
     }
 
     mutating func write(_ bytes: UnsafeRawBufferPointer) throws(CheckpointError) {

@@ -151,8 +151,11 @@ extension CheckpointStore {
     }
 
     private func committedManifest(in folder: String) throws(Defect) -> (Manifest, sha256: String) {
-        let commit = try content(of: Self.commitName, in: folder, ifMissing: .commit)
-        let bytes = try content(of: Self.manifestName, in: folder, ifMissing: .manifest)
+        func content(of name: String, ifMissing fault: RejectedCheckpoint.Fault) throws(Defect) -> [UInt8] {
+            try Self.withFile(name, in: folder, ifMissing: fault) { try $0.bytes(at: 0, count: $0.byteCount) }
+        }
+        let commit = try content(of: Self.commitName, ifMissing: .commit)
+        let bytes = try content(of: Self.manifestName, ifMissing: .manifest)
         let hash = bytes.withUnsafeBytes { SHA256Hasher.hash(of: $0) }
         guard commit == Array("\(hash)\n".utf8) else {
             throw Defect(fault: .commit, detail: "\(Self.commitName) does not have the hash of \(Self.manifestName)")
@@ -164,16 +167,17 @@ extension CheckpointStore {
         return (manifest, hash)
     }
 
-    private func content(
-        of name: String, in folder: String, ifMissing fault: RejectedCheckpoint.Fault
-    ) throws(Defect) -> [UInt8] {
+    /// Opens a file of a checkpoint. Errors that are no defects themselves mean that it is `unreadable`.
+    private static func withFile<Value>(
+        _ name: String, in folder: String, ifMissing fault: RejectedCheckpoint.Fault,
+        _ read: (borrowing InputFile) throws -> Value
+    ) throws(Defect) -> Value {
         let path = folder + "/" + name
         if DurableFolder.isAbsent(path) { throw Defect(fault: fault, detail: "\(name) is missing") }
         do {
-            let file = try InputFile(path: path)
-            return try file.bytes(at: 0, count: file.byteCount)
+            return try read(InputFile(path: path))
         } catch {
-            throw Defect(fault: .unreadable, detail: error.description)
+            throw error as? Defect ?? Defect(fault: .unreadable, detail: "\(error)")
         }
     }
 
@@ -181,22 +185,13 @@ extension CheckpointStore {
     static func check(
         _ name: String, _ expected: FileFingerprint, in folder: String, hashingContent: Bool
     ) throws(Defect) {
-        let path = folder + "/" + name
-        if DurableFolder.isAbsent(path) { throw Defect(fault: .missing, detail: "\(name) is missing") }
-        do {
-            let file = try InputFile(path: path)
+        try withFile(name, in: folder, ifMissing: .missing) { (file: borrowing InputFile) throws -> Void in
             guard file.byteCount == expected.byteCount else {
-                throw Defect(
-                    fault: .size, detail: "\(name) has \(file.byteCount) bytes, not \(expected.byteCount)")
+                throw Defect(fault: .size, detail: "\(name) has \(file.byteCount) bytes, not \(expected.byteCount)")
             }
-            guard hashingContent else { return }
-            guard try file.hash() == expected.sha256 else {
-                throw Defect(fault: .hash, detail: "\(name) does not have the hash in \(Self.manifestName)")
+            if hashingContent, try file.hash() != expected.sha256 {
+                throw Defect(fault: .hash, detail: "\(name) does not have the hash in \(manifestName)")
             }
-        } catch let defect as Defect {
-            throw defect
-        } catch {
-            throw Defect(fault: .unreadable, detail: "\(error)")
         }
     }
 }

@@ -55,12 +55,9 @@ package struct NodeShards: Sendable {
     /// The names of the checkpoint's files that are here and have the length in the manifest.
     package func files(of manifest: Manifest) -> [String] {
         let folder = self.folder(of: manifest)
-        return manifest.files.keys.sorted().filter { name in
-            guard let expected = manifest.files[name], let file = try? InputFile(path: folder + "/" + name) else {
-                return false
-            }
-            return file.byteCount == expected.byteCount
-        }
+        return manifest.files.filter { name, expected in
+            (try? InputFile(path: folder + "/" + name).byteCount) == expected.byteCount
+        }.keys.sorted()
     }
 
     /// The fault of a file on this machine, after comparing its hash; nil if it is intact.

@@ -91,17 +91,8 @@ package final class TensorCollection {
     /// The values of a tensor of the collection.
     func values(_ name: String) throws(CheckpointError) -> [Float] {
         let shape = shapes[name] ?? []
-        let count = shape.reduce(1, *)
-        var outcome = Result<Void, CheckpointError>.success(())
-        let values = [Float](unsafeUninitializedCapacity: count) { buffer, initialized in
-            buffer.initialize(repeating: 0)
-            let elements = UnsafeMutableBufferPointer(rebasing: buffer[..<count])
-            outcome = Result { () throws(CheckpointError) in
-                try read(TensorDestination(name: name, shape: shape, elements: elements))
-            }
-            initialized = count
+        return try [Float](count: shape.reduce(1, *)) { elements throws(CheckpointError) in
+            try read(TensorDestination(name: name, shape: shape, elements: elements))
         }
-        try outcome.get()
-        return values
     }
 }

@@ -3,10 +3,9 @@ import Foundation
 
 /// An open TIFF file, read by libtiff. It may have many pictures.
 package final class TIFFFile {
+    /// If the file is in memory, its `bytes` are a copy that this owns.
     private let file: UnsafeMutablePointer<shim_tiff_file>
     private let tiff: OpaquePointer
-    /// The file's bytes, if they are in memory.
-    private let copy: UnsafeMutablePointer<UInt8>?
 
     /// True if the bytes begin like a TIFF file. The second number is that of files with more than 4 GiB.
     package static func matches(_ bytes: [UInt8]) -> Bool {
@@ -18,34 +17,31 @@ package final class TIFFFile {
     ///
     /// Throws: if it is no TIFF file, or ends before its first directory.
     package convenience init(descriptor: Int32, _ range: Range<Int>) throws(PictureError) {
-        try self.init(
-            shim_tiff_file(
-                bytes: nil, descriptor: descriptor, start: UInt64(range.lowerBound), count: UInt64(range.count),
-                place: 0, shift: 0, message: Self.noMessage, system_error: 0), copy: nil)
+        var content = shim_tiff_file()
+        (content.descriptor, content.start, content.count) = (descriptor, UInt64(range.lowerBound), UInt64(range.count))
+        try self.init(content: content)
     }
 
     /// Opens a file whose bytes are in memory.
     package convenience init(_ bytes: [UInt8]) throws(PictureError) {
         let copy = UnsafeMutablePointer<UInt8>.allocate(capacity: bytes.count + 1)
         copy.initialize(from: bytes, count: bytes.count)
-        try self.init(
-            shim_tiff_file(
-                bytes: copy, descriptor: -1, start: 0, count: UInt64(bytes.count), place: 0, shift: 0,
-                message: Self.noMessage, system_error: 0), copy: copy)
+        var content = shim_tiff_file()
+        content.bytes = UnsafePointer(copy)
+        (content.descriptor, content.count) = (-1, UInt64(bytes.count))
+        try self.init(content: content)
     }
 
-    fileprivate static let noMessage = shim_tiff_file().message
     fileprivate static let takesMessages: Void = shim_tiff_take_messages()
 
-    private init(_ content: shim_tiff_file, copy: UnsafeMutablePointer<UInt8>?) throws(PictureError) {
+    private init(content: shim_tiff_file) throws(PictureError) {
         _ = Self.takesMessages
         file = .allocate(capacity: 1)
         file.initialize(to: content)
-        self.copy = copy
         guard let tiff = shim_tiff_open(file, "rm") else {
             let error = PictureError(file)
+            content.bytes?.deallocate()
             file.deallocate()
-            copy?.deallocate()
             throw error
         }
         self.tiff = tiff
@@ -53,8 +49,8 @@ package final class TIFFFile {
 
     deinit {
         TIFFClose(tiff)
+        file.pointee.bytes?.deallocate()
         file.deallocate()
-        copy?.deallocate()
     }
 
     /// Why the file could not be read; nil if it could.

@@ -180,11 +180,7 @@ extension TensorView {
                 let piece = elements[start..<min(start + countMax, elements.count)].map {
                     type == .float16 ? Float16($0).bitPattern : ShortFloat.bfloat16($0)
                 }
-                // `withUnsafeBytes` cannot pass on a typed error, so the closure returns a result.
-                let result = piece.withUnsafeBytes { bytes in
-                    Result { () throws(Failure) in try body(bytes) }
-                }
-                try result.get()
+                try piece.span.withUnsafeBytes(body)
             }
         default: preconditionFailure("TensorView: values are not written as \(type.rawValue)")
         }

@@ -59,14 +59,8 @@ package final class SafetensorsFile: Sendable {
     package func checkHolds(
         exactly wanted: [(name: String, shape: [Int])], ignoring ignored: Set<String> = []
     ) throws(CheckpointError) {
-        var others = Set(entries.keys).subtracting(ignored)
-        for (name, shape) in wanted {
-            let entry = try entry(name, type: .float32)
-            guard entry.shape == shape else {
-                throw .mismatch(path: path, reason: "tensor \(name) has shape \(entry.shape), not \(shape)")
-            }
-            others.remove(name)
-        }
+        for (name, shape) in wanted { _ = try entry(name, shape: shape) }
+        let others = Set(entries.keys).subtracting(ignored).subtracting(wanted.map(\.name))
         if let first = others.min() { throw .mismatch(path: path, reason: "it has an unexpected tensor \(first)") }
     }
 
@@ -103,12 +97,7 @@ package final class SafetensorsFile: Sendable {
     private func read(
         _ destination: TensorDestination, willConvert: (UnsafeRawBufferPointer) -> Void
     ) throws(CheckpointError) {
-        let entry = try entry(destination.name, type: .float32)
-        guard entry.shape == destination.shape else {
-            throw .mismatch(
-                path: file.path,
-                reason: "tensor \(destination.name) has shape \(entry.shape), not \(destination.shape)")
-        }
+        let entry = try entry(destination.name, shape: destination.shape)
         try read(entry, into: UnsafeMutableRawBufferPointer(destination.elements), willConvert: willConvert)
     }
 
@@ -153,6 +142,15 @@ package final class SafetensorsFile: Sendable {
             try output.write(entry.byteRange.count, of: file, at: dataOffset + entry.byteRange.lowerBound)
         }
         try output.finish()
+    }
+
+    /// That of a tensor which has this shape and can be read as float32.
+    private func entry(_ name: String, shape: [Int]) throws(CheckpointError) -> SafetensorsEntry {
+        let entry = try entry(name, type: .float32)
+        guard entry.shape == shape else {
+            throw .mismatch(path: path, reason: "tensor \(name) has shape \(entry.shape), not \(shape)")
+        }
+        return entry
     }
 
     private func entry(_ name: String, type: SafetensorsType) throws(CheckpointError) -> SafetensorsEntry {
