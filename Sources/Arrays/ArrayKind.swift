@@ -256,7 +256,6 @@ extension RunConfiguration {
         let (names, width) = (data.maskNames.map(ArrayFile.fieldName), graph.conditions.reduce(0) { $0 + $1.width })
         let unread = zip(fields, fields.ranges).filter { $1.lowerBound >= width && names.contains($0.name) }.map(\.0)
         let read = fields.filter { !unread.contains($0) }
-        try graph.checkOrder(of: read)
         try graph.checkReads(conditions: read)
         network.maskFields = unread.isEmpty ? nil : unread
         network.mask =

@@ -17,15 +17,12 @@ struct GivenSamples {
         let path = kind.configuration.teacher.samples
         guard !path.isEmpty else { return nil }
         arrays = try kind.openArrays(at: path)
+        func refusal(_ problem: String) -> DatasetError { .unusable(source: "teacher.samples", problem: problem) }
         guard arrays.sizes == source.shape.sizes else {
-            throw DatasetError.unusable(
-                source: "teacher.samples",
-                problem: "a sample has the sizes \(arrays.sizes), but an example \(source.shape.sizes)")
+            throw refusal("a sample has the sizes \(arrays.sizes), but an example \(source.shape.sizes)")
         }
         guard arrays.count >= TwoSampleTest.fewestExamples else {
-            throw DatasetError.unusable(
-                source: "teacher.samples",
-                problem: "it has \(counted(arrays.count, "sample")); draw at least \(TwoSampleTest.fewestExamples)")
+            throw refusal("it has \(counted(arrays.count, "sample")); draw at least \(TwoSampleTest.fewestExamples)")
         }
         var waiting: [[Float]: [Int]] = [:]
         try arrays.forEachRow(0..<arrays.count) { waiting[$1.conditions.map(Float.init), default: []].append($0) }
@@ -40,10 +37,8 @@ struct GivenSamples {
             }
         }
         guard partners.count >= TwoSampleTest.fewestExamples, split.heldOut.contains(where: hasPartner) else {
-            throw DatasetError.unusable(
-                source: "teacher.samples",
-                problem:
-                    "\(partners.count) of the samples have the conditions of an example; draw at least \(TwoSampleTest.fewestExamples) for conditions from the data"
+            throw refusal(
+                "\(partners.count) of the samples have the conditions of an example; draw at least \(TwoSampleTest.fewestExamples) for conditions from the data"
             )
         }
     }

@@ -3,8 +3,10 @@ import DMDFiles
 import DMDONNX
 
 extension ONNXNetwork {
-    /// Conditions reach the inputs in their order. Throws if one has the name of another input than it would reach.
-    func checkOrder(of fields: [Field]) throws(DatasetError) {
+    func checkReads(values: [Field]) throws(DatasetError) { try check(values, fit: [noisy], key: "data.values") }
+
+    /// Conditions reach the inputs in their order. Throws also if one has the name of another input than it would reach.
+    func checkReads(conditions fields: [Field]) throws(DatasetError) {
         let inputs = conditions.map(\.name)
         for (name, input) in zip(fields.map(\.name), inputs)
         where fields.count == inputs.count && name != input && inputs.contains(name) {
@@ -14,10 +16,6 @@ extension ONNXNetwork {
                     "\(name) would reach the teacher's input \(input); name them in this order: \(inputs.listed(most: 40))"
             )
         }
-    }
-
-    func checkReads(values: [Field]) throws(DatasetError) { try check(values, fit: [noisy], key: "data.values") }
-    func checkReads(conditions fields: [Field]) throws(DatasetError) {
         try check(fields, fit: conditions, key: "data.conditions")
     }
 

@@ -88,19 +88,18 @@ package struct TeacherConfiguration: Sendable, Equatable {
     /// A file with samples that the teacher's owner has drawn, for the evaluation. Empty: the run draws them.
     package var samples = ""
 
-    fileprivate func makeSampler(_ sampler: Sampler, steps: Int, guidance: Double) -> any TeacherSampler {
-        switch sampler {
-        case .heun: HeunSampler(steps: steps, guidance: Float(guidance))
-        case .trigFlow: TrigFlowSampler(steps: steps, guidance: Float(guidance))
-        case .ddim: EvenDDIMSampler(steps: steps, guidance: Float(guidance))
-        case .dpmSolver:
-            DPMSolverSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
+    fileprivate func makeSampler(_ sampler: Sampler, steps: Int, guidance: Float) -> any TeacherSampler {
+        let logSigma = (mean: logSigmaMean, deviation: logSigmaDeviation)
+        return switch sampler {
+        case .heun: HeunSampler(steps: steps, guidance: guidance)
+        case .trigFlow: TrigFlowSampler(steps: steps, guidance: guidance)
+        case .ddim: EvenDDIMSampler(steps: steps, guidance: guidance)
+        case .dpmSolver: DPMSolverSampler(steps: steps, guidance: guidance, logSigma: logSigma)
+        case .multistep: MultistepSampler(steps: steps, guidance: guidance, logSigma: logSigma)
         case .dpmSolverSDE, .ancestral, .predictorCorrector:
             AncestralSampler(
-                steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation),
-                corrects: sampler == .predictorCorrector, extrapolates: sampler == .dpmSolverSDE)
-        case .multistep:
-            MultistepSampler(steps: steps, guidance: Float(guidance), logSigma: (logSigmaMean, logSigmaDeviation))
+                steps: steps, guidance: guidance, logSigma: logSigma, corrects: sampler == .predictorCorrector,
+                extrapolates: sampler == .dpmSolverSDE)
         }
     }
 
@@ -191,9 +190,7 @@ package struct PrecisionConfiguration: Sendable, Equatable {
 
     /// True if some role computes in bfloat16.
     package var usesBFloat16: Bool { [teacher, student, critic].contains(.bfloat16) }
-}
 
-extension PrecisionConfiguration {
     /// The types that a run of one rank would use here: float32 if neither the processor nor a device has bfloat16
     /// instructions.
     package var onThisProcessor: PrecisionConfiguration {
@@ -208,11 +205,9 @@ extension RunConfiguration {
         if launch.usesOwnKernels { configuration.precision = precision.onThisProcessor }
         return configuration
     }
-}
 
-extension RunConfiguration {
     package func sampler(_ kind: TeacherConfiguration.Sampler, steps: Int, guidance: Double) -> any TeacherSampler {
-        let sampler = teacher.makeSampler(kind, steps: steps, guidance: guidance)
+        let sampler = teacher.makeSampler(kind, steps: steps, guidance: Float(guidance))
         return network.guidedTimeRange.map { PartlyGuidedSampler(sampler, network.preconditioning, times: $0) }
             ?? sampler
     }

@@ -44,7 +44,8 @@ struct IDXFile: Sendable {
         guard start.count == 4, Self.isIDX(start), case let dimensionCount = Int(start[3]),
             dimensions.contains(dimensionCount)
         else {
-            throw .notIDX(source: source, start: Self.text(start), dimensions: dimensions)
+            let text = start.isEmpty ? "nothing" : start.map(String.init).joined(separator: " ")
+            throw .notIDX(source: source, start: text, dimensions: dimensions)
         }
         headerCount = 4 + 4 * dimensionCount
         guard content.count >= headerCount else { throw .truncatedFile(source: source, byteCount: content.count) }
@@ -66,9 +67,5 @@ struct IDXFile: Sendable {
     /// Returns some of the values. The number of all values is the product of the sizes.
     func values(_ range: Range<Int>) throws(DatasetError) -> [UInt8] {
         try content.bytes(headerCount + range.lowerBound..<headerCount + range.upperBound)
-    }
-
-    private static func text(_ bytes: [UInt8]) -> String {
-        bytes.isEmpty ? "nothing" : bytes.map(String.init).joined(separator: " ")
     }
 }

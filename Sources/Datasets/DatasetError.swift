@@ -63,8 +63,8 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
         case .labelsNotNamed(let source):
             "\(source) is an IDX file of images; name the file of their labels in data.labels"
         case .notIDX(let source, let start, let dimensions):
-            "\(source) is not an IDX file of \(Self.text(dimensions)): it begins with \(start), not with "
-                + "0 0 8 \(dimensions.lowerBound); correct data.source and data.labels"
+            "\(source) is not an IDX file of \(dimensions.count == 1 ? "labels" : "images"): it begins with \(start), "
+                + "not with 0 0 8 \(dimensions.lowerBound); correct data.source and data.labels"
         case .truncatedFile(let source, let count):
             "\(source) is truncated: it ends after \(count) bytes of content; copy it again from its origin"
         case .corruptFile(let source):
@@ -117,6 +117,4 @@ package enum DatasetError: Error, Sendable, Equatable, CustomStringConvertible {
     private static func isTable(_ source: String) -> Bool {
         (source.contains(".csv") || source.contains(".tsv")) && !source.hasSuffix(".gz")
     }
-
-    private static func text(_ dimensions: ClosedRange<Int>) -> String { dimensions.count == 1 ? "labels" : "images" }
 }

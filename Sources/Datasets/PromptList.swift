@@ -16,7 +16,8 @@ package struct PromptList: ExampleSource {
 
     /// The captions in the file at `path`: at least one.
     package static func captions(path: String) throws(DatasetError) -> [String] {
-        let captions = try TextFile.read(path: path).split(whereSeparator: \.isNewline)
+        let text = try TextFile.decode(DataFile.bytes(path: path), source: path)
+        let captions = text.split(whereSeparator: \.isNewline)
             .map { $0.trimmingCharacters(in: .whitespaces) }.filter { !$0.isEmpty }
         guard !captions.isEmpty else { throw .noPrompts(path: path) }
         return captions

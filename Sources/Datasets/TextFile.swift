@@ -16,11 +16,6 @@ enum TextFile {
         return text.replacing("\0", with: "").precomposedStringWithCanonicalMapping
     }
 
-    /// The text of the file at `path`.
-    static func read(path: String) throws(DatasetError) -> String {
-        try decode(DataFile.bytes(path: path), source: path)
-    }
-
     /// The first line that is not UTF-8, from 1.
     private static func firstWrongLine(_ bytes: [UInt8]) -> Int {
         let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)

@@ -10,11 +10,10 @@ import DMDPictures
 import DMDRuns
 import DMDTraining
 import DMDTransforms
-import Foundation
 
 // What belongs to a run's student beside its weights.
 extension RunConfiguration {
-    private var layout: RunFolderLayout { RunFolderLayout(run.folder) }
+    var layout: RunFolderLayout { RunFolderLayout(run.folder) }
 
     /// The values of black and white; nil unless the run learns pictures.
     package var pictureLevels: PictureLevels.Range? {
@@ -42,10 +41,8 @@ extension RunConfiguration {
     package func checkParts(of checkpoint: Checkpoint) throws {
         let parts = try parts(of: checkpoint.manifest.stage)
         // A checkpoint may record no parts.
-        if run.defaults.records("network.json"), teacher.model == nil {
-            guard let json = FileManager.default.contents(atPath: layout.network),
-                (try? NetworkConfiguration(json: json)) != nil
-            else { throw parts.failure(of: layout.network) }
+        if run.defaults.records("network.json"), teacher.model == nil, savedNetwork == nil {
+            throw parts.failure(of: layout.network)
         }
         try parts.check(against: checkpoint)
         if run.defaults.records("latents/source.json"), let arrays = kind as? any ArrayKind, arrays.savedSource == nil {

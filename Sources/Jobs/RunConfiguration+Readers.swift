@@ -13,6 +13,6 @@ extension RunConfiguration {
 
     /// Who may read the run's files. A run whose data are gone stays as private as it is.
     package var readers: Readers {
-        min(readersOfInputs(at: run.folder), RunFolderLayout(run.folder).readers(at: run.folder))
+        min(readersOfInputs(at: run.folder), layout.readers(at: run.folder))
     }
 }

@@ -39,7 +39,7 @@ extension RunConfiguration {
         if !useRecordedNetwork() {
             try readNamedFiles(continuesRun: true)
         } else if teacher.isONNX {
-            network.use(try graph(at: RunFolderLayout(run.folder).graph))
+            network.use(try graph(at: layout.graph))
         }
     }
 
@@ -52,12 +52,13 @@ extension RunConfiguration {
         return true
     }
 
+    /// Nil if the run's `network.json` is missing or damaged.
+    var savedNetwork: NetworkConfiguration? {
+        FileManager.default.contents(atPath: layout.network).flatMap { try? NetworkConfiguration(json: $0) }
+    }
+
     private var recordedNetwork: NetworkConfiguration? {
-        if let json = FileManager.default.contents(atPath: RunFolderLayout(run.folder).network),
-            let recorded = try? NetworkConfiguration(json: json)
-        {
-            return recorded
-        }
+        if let savedNetwork { return savedNetwork }
         guard !run.defaults.records("network.json"), let transform = try? PlainArrayKind(self).savedTransform() else {
             return nil
         }
@@ -79,7 +80,7 @@ extension RunConfiguration {
     }
 
     private var namesLearntData: Bool {
-        guard RunFolderLayout(run.folder).hasSaved(.teacher),
+        guard layout.hasSaved(.teacher),
             let earlier = try? Self.loadRecorded(inRunFolder: run.folder),
             let unchanged = try? unchangedFiles(since: earlier)
         else { return false }
@@ -93,7 +94,6 @@ extension RunConfiguration {
 
     /// Writes down what ``init(ofRunIn:)`` needs, as it is now.
     func recordNetwork() throws(CheckpointError) {
-        let layout = RunFolderLayout(run.folder)
         if let graph = network.graph, !(ControlEnvironment.isRestart && DurableFolder.isFile(layout.graph)) {
             try AtomicFile.write(graph.file, to: layout.graph)
         }
@@ -111,7 +111,7 @@ extension RunConfiguration {
 
     private mutating func useCopies(where isWanted: (String) -> Bool) {
         for (_, file, copy) in Self.copiedFiles {
-            let (path, target) = (self[keyPath: file], RunFolderLayout(run.folder).copy(copy))
+            let (path, target) = (self[keyPath: file], layout.copy(copy))
             if Self.namesFile(path), isWanted(path), FileManager.default.fileExists(atPath: target) {
                 self[keyPath: file] = target
             }
@@ -124,7 +124,6 @@ extension RunConfiguration {
 
     /// The keys whose files are the run's own copies.
     private var keysOfCopies: Set<String> {
-        let layout = RunFolderLayout(run.folder)
-        return Set(Self.copiedFiles.filter { self[keyPath: $0.file] == layout.copy($0.copy) }.map(\.key))
+        Set(Self.copiedFiles.filter { self[keyPath: $0.file] == layout.copy($0.copy) }.map(\.key))
     }
 }

@@ -23,11 +23,10 @@ extension DataCheck {
 
     /// Tries to read some pictures, spread evenly over the data, and returns the errors.
     private static func tryPictures(_ source: any ExampleSource) -> (tried: Int, broken: [DatasetError]) {
-        let tried = min(source.count, mostPicturesTried)
+        let tried = (0..<source.count).spread(atMost: mostPicturesTried)
         var broken: [DatasetError] = []
-        for number in 0..<tried {
+        for index in tried {
             do throws(DatasetError) {
-                let index = number * source.count / tried
                 if let pictures = source as? StoredPictures {
                     _ = try pictures.picture(index)
                 } else {
@@ -37,7 +36,7 @@ extension DataCheck {
                 broken.append(error)
             }
         }
-        return (tried, broken)
+        return (tried.count, broken)
     }
 
     /// True if a run would stop, because more than a tenth of all pictures are broken. If only some were tried, the share of

@@ -60,7 +60,8 @@ struct PreparedPictures: ExampleSource {
         shape = network.imageShape
         classCount = source.classCount
         kept = source.indices(leaving: leftOut)
-        (labels, captions) = source.meanings(of: kept)
+        labels = kept.map { [all = source.labels] in all[$0] }
+        captions = kept.map { [all = source.captions] in all[$0] }
         self.files = files
     }
 
@@ -84,11 +85,5 @@ extension ExampleSource {
     package func indices(leaving leftOut: [Int]) -> [Int] {
         let leftOut = Set(leftOut)
         return (0..<count).filter { !leftOut.contains($0) }
-    }
-
-    /// The classes and captions of some examples.
-    fileprivate func meanings(of indices: [Int]) -> (labels: [Int], captions: [String]) {
-        let (labels, captions) = (labels, captions)
-        return (indices.map { labels[$0] }, indices.map { captions[$0] })
     }
 }

@@ -26,8 +26,7 @@ package struct TableForm: Sendable, Equatable, Codable {
         switch ArrayFile.expectedFormat(path) {
         case .text:
             container = .text(try TextTable.open(path, choice.hints).dialect)
-            let ending = FileExtension.ofText(path)
-            self.ending = ending + (FileExtension.of(path) == "gz" ? ".gz" : "")
+            ending = FileExtension.ofText(path) + (FileExtension.of(path) == "gz" ? ".gz" : "")
         case .npy: (container, ending) = (.npy, "npy")
         case .npz: (container, ending) = (.npz(isStructured: table != nil), "npz")
         case .hdf5, .netCDF3, .foreign: (container, ending) = (.hdf5(isStructured: table != nil), "h5")

@@ -232,8 +232,8 @@ extension RunConfiguration {
 
     /// Makes that check and that for adapters before a run begins, and returns what to tell the user. Throws if one fails.
     package func checkConvention(fresh: Bool) throws -> [Note] {
-        if fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).configuration) { try checkAdapters() }
-        guard fresh || !DurableFolder.isFile(RunFolderLayout(run.folder).graph), let finding = conventionFinding else {
+        if fresh || !DurableFolder.isFile(layout.configuration) { try checkAdapters() }
+        guard fresh || !DurableFolder.isFile(layout.graph), let finding = conventionFinding else {
             return []
         }
         let text = [finding.measured, finding.advice].compactMap(\.self).joined(separator: "; ")

@@ -25,9 +25,8 @@ extension RunConfiguration {
 
     /// Throws unless the run has a small decoder for its latents, if it needs one. Other runs must not name any.
     private func checkFeatureDecoder() throws(ConfigurationError) {
-        let key = "distil.featureDecoder"
         func fault(_ reason: String) -> ConfigurationError {
-            .unusableFile(key: key, reason: reason, status: .badConfiguration)
+            .unusableFile(key: "distil.featureDecoder", reason: reason, status: .badConfiguration)
         }
         guard distil.featureShare > 0, !data.autoencoder.isEmpty else {
             if distil.featureDecoder.isEmpty { return }
@@ -52,7 +51,10 @@ extension RunConfiguration {
     mutating func checkFeatures(continuesRun: Bool) throws(ConfigurationError) {
         try checkFeatureDecoder()
         guard !distil.features.isEmpty else { return }
-        let (key, copy) = ("distil.features", RunFolderLayout(run.folder).copy(Self.featuresCopy))
+        let (key, copy) = ("distil.features", layout.copy(Self.featuresCopy))
+        func fault(_ reason: String) -> ConfigurationError {
+            .unusableFile(key: key, reason: reason, status: .badConfiguration)
+        }
         let hasCopy = continuesRun && DurableFolder.isFile(copy)
         if hasCopy, !DurableFolder.isFile(distil.features) { distil.features = copy }
         let graph: FeatureGraph
@@ -60,10 +62,7 @@ extension RunConfiguration {
             throw ConfigurationError(error, key: key, path: distil.features)
         }
         if hasCopy, (try? FeatureGraph(path: copy))?.sha256 != graph.sha256 {
-            throw .unusableFile(
-                key: key,
-                reason: "\(distil.features) is not the network with which the run began; name \(copy), or add --fresh",
-                status: .badConfiguration)
+            throw fault("\(distil.features) is not the network with which the run began; name \(copy), or add --fresh")
         }
         let shape = shapeForFeatures
         let sizes = network.resolution > 1 ? [shape.channelCount] + shape.gridSizes : shape.sizes
@@ -73,11 +72,9 @@ extension RunConfiguration {
             isFlat
                 ? graph.sizes.reduce(1, *) == shape.count : graph.sizes.filter({ $0 != 1 }) == sizes.filter({ $0 != 1 })
         else {
-            throw .unusableFile(
-                key: key,
-                reason:
-                    "\(distil.features) reads examples of \(graph.sizes), but those of the run have \(isFlat ? [shape.count] : sizes); export it with these",
-                status: .badConfiguration)
+            throw fault(
+                "\(distil.features) reads examples of \(graph.sizes), but those of the run have \(isFlat ? [shape.count] : sizes); export it with these"
+            )
         }
     }
 }

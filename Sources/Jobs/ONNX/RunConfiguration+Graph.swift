@@ -14,7 +14,7 @@ extension RunConfiguration {
     /// A restart reads the run's copy, and so does a run whose file is gone.
     package mutating func openGraph(continuesRun: Bool) throws(ConfigurationError) -> ONNXNetwork? {
         guard teacher.isONNX else { return nil }
-        let copy = RunFolderLayout(run.folder).graph
+        let copy = layout.graph
         let readsCopy =
             continuesRun && DurableFolder.isFile(copy)
             && (ControlEnvironment.isRestart || !DurableFolder.isFile(teacher.weights))
