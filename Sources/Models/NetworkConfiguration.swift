@@ -197,8 +197,8 @@ extension NetworkConfiguration {
 
     /// True for a `grid` of pictures or maps of which nothing else is known.
     package var canHaveClusters: Bool {
-        backbone == .grid && exampleShape.gridSizes.count == 2 && exampleShape.count == imageShape.count
-            && imageShape.count >= Self.mostClusters && classes == 1 && numberCount == 0 && textChannels == 0
+        backbone == .grid && planeSizes != nil && imageShape.count >= Self.mostClusters && classes == 1
+            && numberCount == 0 && textChannels == 0
     }
 
     var exampleClusters: ExampleClusters? {

@@ -1,6 +1,5 @@
 package import DMDDiffusion
 package import DMDTensors
-import Glibc
 
 /// The U-Net of Song et al. 2021 (arXiv 2011.13456) as EDM uses it: `SongUNet`, with its weights' names.
 package struct SongUNet: UNet {
@@ -42,32 +41,24 @@ package struct SongUNet: UNet {
     package let features: [Feature]
     package let embeddingChannels: Int
 
-    private let frequencies: Frequencies
+    private let noiseChannels: Int
+    /// The weight with the random frequencies, which is not trained; nil if they are fixed.
+    private let frequencies: Int?
     private let mapCondition: ConditionMap
     private let map0: LinearLayer
     private let map1: LinearLayer
     private let blocks: EDMBlocks
 
-    private enum Frequencies {
-        case fixed([Double])
-        /// A weight that is not trained.
-        case drawn(index: Int)
-    }
-
     package init(_ configuration: NetworkConfiguration, _ variant: Variant) {
         var layout = ParameterLayout()
         let channels = configuration.channels
         features = Self.features(resolution: configuration.resolution, channels: configuration.levelChannels)
-        let noiseChannels = channels * variant.noiseChannelMultiplier
+        noiseChannels = channels * variant.noiseChannelMultiplier
         let embedding = channels * configuration.channelMultiplierEmbedding
         embeddingChannels = embedding
-        let waves = noiseChannels / 2
         frequencies =
-            switch variant.embedding {
-            case .positional: .fixed((0..<waves).map { pow(10_000, -Double($0) / Double(waves - 1)) })
-            case .fourier:
-                .drawn(index: layout.add("model.map_noise.freqs", [waves], .normal(deviation: 16), isTrained: false))
-            }
+            variant.embedding == .fourier
+            ? layout.add("model.map_noise.freqs", [noiseChannels / 2], .normal(deviation: 16), isTrained: false) : nil
         mapCondition = ConditionMap(
             &layout, configuration, outputs: noiseChannels, hasBias: true,
             labelScale: Float(configuration.labelCount).squareRoot())
@@ -95,13 +86,11 @@ package struct SongUNet: UNet {
 
     /// sin then cos of c_noise times each frequency, `[N, waves]`.
     private func noiseFeatures(_ conditioning: [Float], _ weights: BoundWeights) -> Tensor {
-        switch frequencies {
-        case .fixed(let values):
-            return noiseWaves(of: conditioning, waves: values.count, order: .sineFirst) { Double($0) * values[$1] }
-        case .drawn(let index):
-            // In float32, as in PyTorch: the angles reach hundreds, and rounding changes them visibly.
-            let values = weights[index].value.elements.map { Float(2 * Double.pi) * $0 }
-            return noiseWaves(of: conditioning, waves: values.count, order: .sineFirst) { Double($0 * values[$1]) }
+        guard let frequencies else {
+            return positionalWaves(conditioning, channels: noiseChannels, shift: 1, order: .sineFirst)
         }
+        // In float32, as in PyTorch: the angles reach hundreds, and rounding changes them visibly.
+        let values = weights[frequencies].value.elements.map { Float(2 * Double.pi) * $0 }
+        return noiseWaves(of: conditioning, waves: values.count, order: .sineFirst) { Double($0 * values[$1]) }
     }
 }

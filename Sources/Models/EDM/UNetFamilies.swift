@@ -46,6 +46,16 @@ extension NetworkConfiguration {
             ? [] : [NetworkFault("network.textChannels", "\(textChannels) is not 0 or a multiple of \(width)")]
     }
 
+    /// Faults of a network in which no level can be chosen for attention, for this reason.
+    func attentionFaults(because reason: String) -> [NetworkFault] {
+        attentionResolutions.isEmpty ? [] : [NetworkFault("network.attentionResolutions", "\(reason); write []")]
+    }
+
+    /// Faults of a network with a single level.
+    func multiplierFaults(_ problem: String) -> [NetworkFault] {
+        channelMultipliers == [1] ? [] : [NetworkFault("network.channelMultipliers", problem)]
+    }
+
     /// Faults of a network whose embedding expects c_noise of a few units, but would get times up to 1000.
     package var timeFaults: [NetworkFault] {
         guard prediction != .edm else { return [] }

@@ -209,10 +209,7 @@ struct GridFamily: NetworkFamily {
     private static let mostCells = 1 << 18
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
-        var faults = configuration.textWidthFaults
-        if !configuration.attentionResolutions.isEmpty {
-            faults.append(NetworkFault("network.attentionResolutions", "a grid has no attention; write []"))
-        }
+        var faults = configuration.textWidthFaults + configuration.attentionFaults(because: "a grid has no attention")
         if configuration.readsMaps, !configuration.hasMapConditions {
             faults.append(
                 NetworkFault("network.readsMaps", "none of data.conditions has the axes of an example; leave it out"))

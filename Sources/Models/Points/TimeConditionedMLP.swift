@@ -156,16 +156,9 @@ struct MLPFamily: NetworkFamily {
     let hasBFloat16 = false
 
     func faults(in configuration: NetworkConfiguration) -> [NetworkFault] {
-        var faults = configuration.timeFaults + configuration.captionFaults
-        if !configuration.attentionResolutions.isEmpty {
-            faults.append(NetworkFault("network.attentionResolutions", "an mlp has no attention; write []"))
-        }
-        if configuration.channelMultipliers != [1] {
-            faults.append(
-                NetworkFault(
-                    "network.channelMultipliers", "an mlp has no levels; write [1], and choose network.channels"))
-        }
-        return faults
+        configuration.timeFaults + configuration.captionFaults
+            + configuration.attentionFaults(because: "an mlp has no attention")
+            + configuration.multiplierFaults("an mlp has no levels; write [1], and choose network.channels")
     }
 
     func makeBackbone(_ configuration: NetworkConfiguration) -> any Backbone { TimeConditionedMLP(configuration) }

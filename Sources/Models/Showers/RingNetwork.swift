@@ -163,13 +163,8 @@ struct RingFamily: NetworkFamily {
                         + "same angles and rings; use mlp or dit, or let --minutes choose")
             ]
         }
-        var faults: [NetworkFault] = []
-        if !configuration.attentionResolutions.isEmpty {
-            faults.append(NetworkFault("network.attentionResolutions", "rings has no attention; write []"))
-        }
-        if configuration.channelMultipliers != [1] {
-            faults.append(NetworkFault("network.channelMultipliers", "rings has one level; write [1]"))
-        }
+        var faults = configuration.attentionFaults(because: "rings has no attention")
+        faults += configuration.multiplierFaults("rings has one level; write [1]")
         if ![[], [1, sizes[1], sizes[2]]].contains(configuration.patch) {
             faults.append(NetworkFault("network.patch", "rings reads whole layers; leave it out"))
         }

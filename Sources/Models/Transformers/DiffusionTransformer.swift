@@ -112,14 +112,8 @@ struct DiTFamily: NetworkFamily {
                     "\(configuration.channels) channels are not whole attention heads; use a multiple of \(width), such as 128"
                 ))
         }
-        if configuration.channelMultipliers != [1] {
-            faults.append(
-                NetworkFault(
-                    "network.channelMultipliers", "a dit has no levels; write [1], and choose network.channels"))
-        }
-        if !configuration.attentionResolutions.isEmpty {
-            faults.append(NetworkFault("network.attentionResolutions", "every block of a dit attends; write []"))
-        }
+        faults += configuration.multiplierFaults("a dit has no levels; write [1], and choose network.channels")
+        faults += configuration.attentionFaults(because: "every block of a dit attends")
         return faults + configuration.patchFaults(mostTokens: Self.mostTokens)
     }
 

@@ -62,14 +62,6 @@ package struct ModulatedMLP: Sendable {
         (self.hidden, self.output, self.activation, self.epsilon) = (hidden, output, activation, epsilon)
     }
 
-    /// `vectors` are those of the whole block.
-    package func callAsFunction(_ x: Variable, _ vectors: [Variable], _ weights: BoundWeights) -> Variable {
-        let read = modulatedNormalization(x, shift: vectors[3], scale: vectors[4], epsilon: epsilon)
-        return add(x, output(gelu(hidden(read, weights), activation), weights), gate: vectors[5])
-    }
-}
-
-extension ModulatedMLP {
     /// diffusers' `FeedForward`.
     package init(
         _ layout: inout ParameterLayout, _ name: String, channels: Int, epsilon: Float = ModulatedBlock.epsilon
@@ -77,6 +69,12 @@ extension ModulatedMLP {
         hidden = LinearLayer(&layout, name + ".net.0.proj", inputs: channels, outputs: 4 * channels)
         output = LinearLayer(&layout, name + ".net.2", inputs: 4 * channels, outputs: channels)
         (activation, self.epsilon) = (.tanh, epsilon)
+    }
+
+    /// `vectors` are those of the whole block.
+    package func callAsFunction(_ x: Variable, _ vectors: [Variable], _ weights: BoundWeights) -> Variable {
+        let read = modulatedNormalization(x, shift: vectors[3], scale: vectors[4], epsilon: epsilon)
+        return add(x, output(gelu(hidden(read, weights), activation), weights), gate: vectors[5])
     }
 }
 

@@ -43,13 +43,9 @@ package final class NetworkWeights {
     }
 
     /// Weights that lie in `values`, `[layout.elementCount]`.
-    package convenience init(_ layout: ParameterLayout, precision: ElementType, values: Tensor) {
-        self.init(layout, precision: precision, values: values, adapted: nil)
-    }
-
-    init(
+    package init(
         _ layout: ParameterLayout, precision: ElementType, values: Tensor,
-        adapted: (network: NetworkWeights, adapters: LowRankAdapters)?
+        adapted: (network: NetworkWeights, adapters: LowRankAdapters)? = nil
     ) {
         precondition(
             values.count == layout.elementCount,
@@ -121,11 +117,7 @@ package final class NetworkWeights {
         return NetworkWeights(layout, precision: precision, savesMemory: savesMemory) { [self] index in
             let exact = self[index]
             guard WeightRounding.type(of: layout.entries[index]) == .bfloat16 else { return exact }
-            return [ElementType.bfloat16, .float32].reduce(exact) { source, type in
-                let target = Tensor(uninitialized: exact.shape, type)
-                Elementwise.convert(source.activations, into: target.activations, count: exact.count)
-                return target
-            }
+            return exact.converted(to: .bfloat16).converted(to: .float32)
         }
     }
 
@@ -237,14 +229,8 @@ package struct BoundWeights {
         precondition(
             gradient.count >= weights.layout.elementCount,
             "BoundWeights: gradient of \(gradient.count) for \(weights.layout.elementCount) weights")
-        var bound = BoundWeights(weights: weights, tracking: (tape, gradient))
-        bound.passTape = tape
         tape.observer = weights.observer
-        return bound
-    }
-
-    private init(weights: NetworkWeights, tracking: (tape: Tape, gradient: Tensor)?) {
-        (self.weights, self.tracking) = (weights, tracking)
+        return BoundWeights(weights: weights, tracking: (tape, gradient), passTape: tape)
     }
 
     /// The type of the activations between the network's layers.
@@ -258,17 +244,14 @@ package struct BoundWeights {
 
     /// The same view of other weights of the same form.
     func replaced(by weights: NetworkWeights, gradient: (tape: Tape, gradient: Tensor)?) -> BoundWeights {
-        var copy = BoundWeights(weights: weights, tracking: gradient)
-        copy.readsAdapted = readsAdapted
-        return copy
+        BoundWeights(weights: weights, tracking: gradient, readsAdapted: readsAdapted)
     }
 
     /// The same weights recorded by another tape, or by none.
     package func recorded(on tape: Tape?) -> BoundWeights {
-        var copy = BoundWeights(
-            weights: weights, tracking: tape.flatMap { tape in tracking.map { (tape, $0.gradient) } })
-        (copy.readsAdapted, copy.passTape) = (readsAdapted, passTape)
-        return copy
+        BoundWeights(
+            weights: weights, tracking: tape.flatMap { tape in tracking.map { (tape, $0.gradient) } },
+            readsAdapted: readsAdapted, passTape: passTape)
     }
 
     /// The same weights for layers that are trained whole beside an adapted network. Their indices are those of the
@@ -357,16 +340,14 @@ package struct ParameterLayout: Sendable, Equatable {
     /// The number of weights, without gaps.
     package var parameterCount: Int { entries.reduce(0) { $0 + $1.count } }
 
+    /// Each weight with its place in the flat buffer, including the gap after it.
+    var entriesWithGaps: [(entry: Entry, elements: Range<Int>)] {
+        zip(entries, entries.dropFirst().map(\.offset) + [elementCount]).map { ($0, $0.offset..<$1) }
+    }
+
     /// The ranges of the flat buffer that are trained, with their gaps; a single range if everything is trained.
     package var trainedRanges: [Range<Int>] {
-        var ranges: [Range<Int>] = []
-        var start = 0
-        for (index, entry) in entries.enumerated() where !entry.isTrained {
-            if start < entry.offset { ranges.append(start..<entry.offset) }
-            start = index + 1 < entries.count ? entries[index + 1].offset : elementCount
-        }
-        if start < elementCount { ranges.append(start..<elementCount) }
-        return ranges
+        Array(RangeSet(entriesWithGaps.filter { $0.entry.isTrained }.map { $0.elements }).ranges)
     }
 
     /// Adds a weight and returns its index.

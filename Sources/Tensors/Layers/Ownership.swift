@@ -165,8 +165,7 @@ package struct WeightRounding: Sendable {
     private let tensors: [TypedRange]
 
     package init(_ layout: ParameterLayout) {
-        let ends = layout.entries.dropFirst().map(\.offset) + [layout.elementCount]
-        tensors = zip(layout.entries, ends).map { ($0.offset..<$1, Self.type(of: $0)) }
+        tensors = layout.entriesWithGaps.map { ($0.elements, Self.type(of: $0.entry)) }
     }
 
     static func type(of entry: ParameterLayout.Entry) -> ElementType {

@@ -272,9 +272,9 @@ package struct ArrayTransform: Sendable, Equatable, Codable {
     }
 
     /// The transform as JSON, always the same text.
-    package var json: String { String(decoding: jsonData, as: UTF8.self) }
+    package var json: String { JSONEncoder.sorted().text(of: self) }
 
-    package var jsonData: Data { Data(JSONEncoder.sorted().text(of: self).utf8) }
+    package var jsonData: Data { Data(json.utf8) }
 
     /// An example's numbers in the order of the detector's cells: layer, angle, radius.
     package func inDetectorOrder<Number>(_ example: [Number]) -> [Number] { cellPlaces?.map { example[$0] } ?? example }

@@ -110,10 +110,10 @@ extension ArrayTransform.Detector {
         if !isReversed, ends(sizes).isSubset(of: ends(own)) { return nil }
         let long = sizes.count > 3 ? sizes.filter { $0 > 1 } : sizes
         let axes = long.reversed() == grid ? [2, 1, 0] : isReversed ? [] : own.compactMap(long.firstIndex)
-        guard let grid, long.count == 3, Set(axes).count == 3 else {
+        guard grid != nil, long.count == 3, Set(axes).count == 3 else {
             throw ArrayFault(.detector(.otherAxes(sizes, grid: grid)))
         }
-        return grid.places(steps: axes.map { long.steps[$0] })
+        return long.transposition(axes)
     }
 }
 

@@ -122,10 +122,7 @@ struct EnergyDependence: Sendable, Equatable, Codable {
     func original(_ row: GraphValue, energy: GraphValue) -> GraphValue {
         let away = (knots.position(energy) - (0..<knots.count).map(Float.init)).absolute
         let weights = (row.graph.constant(1) - away).atLeast(0)
-        func interpolated(_ lists: [[Float]]) -> GraphValue {
-            let columns = lists[0].indices.flatMap { column in lists.map { $0[column] } }
-            return weights.linear(weight: Tensor(columns, Shape(lists[0].count, lists.count)))
-        }
+        func interpolated(_ lists: [[Float]]) -> GraphValue { weights.linear(weight: lists.transposed.matrix) }
         return row * interpolated(deviations) + interpolated(means)
     }
 

@@ -110,19 +110,17 @@ private struct Translation {
             let own = zip(axes, first.shape).filter { $1 > 1 }.map(\.0)
             let (low, high) = (own.first ?? 0, own.last.map { $0 + 1 } ?? 0)
             guard shape[low..<high].reduce(1, *) == first.type.count else {
-                let steps = first.shape.steps
-                let own = shape.indices.map { axis in
-                    axes.firstIndex(of: axis).map { first.shape[$0] > 1 ? steps[$0] : 0 } ?? 0
-                }
-                return picked(value(first), shape.places(steps: own))
+                let sizes = shape.indices.map { axis in axes.firstIndex(of: axis).map { first.shape[$0] } ?? 1 }
+                let stored = Strides(sizes, order: shape.indices.filter { !axes.contains($0) } + axes)
+                return stored.broadcast(to: shape).map { picked(value(first), $0.places) }
             }
             return value(first).repeated(each: shape[high...].reduce(1, *), times: shape[..<low].reduce(1, *))
         case .transpose(let order): return transposed(first, order)
         case .slice(let start, let strides):
-            let steps = first.shape.steps
-            return picked(
-                value(first),
-                shape.places(steps: zip(steps, strides).map(*), from: zip(steps, start).map(*).reduce(0, +)))
+            let part = shape.indices.reduce(Strides(first.shape)) { part, axis in
+                part.sliced(axis: axis, from: start[axis], count: shape[axis], step: strides[axis])
+            }
+            return picked(value(first), part.places)
         case .concatenate(let axis):
             let rows = shape[..<axis].reduce(1, *)
             var (parts, places) = ([GraphValue](), [[Int]](repeating: [], count: rows))
