@@ -23,7 +23,6 @@ package struct ExportExample {
 }
 
 extension ExportExample {
-
     /// Noise levels from nearly clean to the noise that sampling begins with; one image for each.
     private static let sigma: [Float] = [0.01, 0.2, 1, 2.5, 10, 80]
 
@@ -62,10 +61,7 @@ extension ExportExample {
         if export.role == .student, configuration.network.unet2D != nil {
             let sampler = StudentSampler(
                 denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
-            let noises = sampler.sigmas.indices.map {
-                RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
-                    .normal(noise.shape, step: 0, firstSample: 0)
-            }
+            let noises = noiseOfCalls(sampler.sigmas.count, noise.shape, seed: configuration.run.seed)
             tensors += noises.enumerated().map { ("noise.\($0)", channelsFirst($1)) }
             tensors.append(("examples", channelsFirst(sampler.sample(weights, condition: condition) { noises[$0] })))
         }
@@ -80,10 +76,7 @@ extension ExportExample {
         metadata = ["prompt": prompt]
         let texts = try student.encode([prompt], height: side, width: side)
         let (denoiser, weights) = try student.denoiser(height: side, width: side)
-        let noise = (0..<student.scheduler.maximumSteps).map { number in
-            RandomStream(seed: seed, purpose: .exportExample, draw: number)
-                .normal(denoiser.shape(1), step: 0, firstSample: 0)
-        }
+        let noise = noiseOfCalls(student.scheduler.maximumSteps, denoiser.shape(1), seed: seed, purpose: .exportExample)
         let latents = student.latents(
             denoiser, weights, condition: Condition(texts: texts), steps: noise.count, guidance: 1
         ) { noise[$0] }
@@ -95,15 +88,11 @@ extension ExportExample {
     package init(_ student: Student, conditions wide: [[Double]], seed: UInt64) throws(DMDError) {
         let conditions = wide.map { $0.map { Float($0) } }
         let examples = try student.examples(conditions: conditions, seed: seed)
-        func matrix(_ rows: [[Float]]) -> Tensor { Tensor(Array(rows.joined()), Shape(rows.count, rows[0].count)) }
-        let noise = student.sigmas.indices.map { call in
-            let noise = RandomStream(seed: seed, purpose: .evaluationNoise, draw: call)
-                .normal(Shape(conditions.count, student.noiseCount), step: 0, firstSample: 0)
-            return (call == 0 ? "noise" : "noise\(call)", noise)
-        }
-        tensors = [("conditions", matrix(conditions))] + noise + [("examples", matrix(examples))]
+        let noise = noiseOfCalls(student.sigmas.count, Shape(conditions.count, student.noiseCount), seed: seed)
+        tensors = [("conditions", conditions.matrix)]
+        tensors += noise.enumerated().map { ($0 == 0 ? "noise" : "noise\($0)", $1) }
+        tensors.append(("examples", examples.matrix))
     }
-
 }
 
 extension WeightsExport {
@@ -113,6 +102,11 @@ extension WeightsExport {
             try PlainArrayKind(configuration).conditionsOfData($0, neededFor: "--example")(0..<count)
         }
     }
+}
+
+/// Unit noise of a shape for each of `count` calls of a student, from the first sample of the seed on.
+func noiseOfCalls(_ count: Int, _ shape: Shape, seed: UInt64, purpose: RandomPurpose = .evaluationNoise) -> [Tensor] {
+    (0..<count).map { RandomStream(seed: seed, purpose: purpose, draw: $0).normal(shape, step: 0, firstSample: 0) }
 }
 
 /// Changes images from `[N, H, W, C]` to `[N, C, H, W]`, the order in files for other programs.

@@ -50,10 +50,7 @@ package struct ONNXStudent {
             try export.exampleConditions(count: count, configuration)?.map { $0.map { Float($0) } }
             ?? labels.map { label in network.conditions.map { _ in Float(label) } }
         let (denoiser, calls) = (Denoiser(configuration.network), sampler.form.calls)
-        let noises = calls.indices.map {
-            RandomStream(seed: configuration.run.seed, purpose: .evaluationNoise, draw: $0)
-                .normal(denoiser.shape(count), step: 0, firstSample: 0)
-        }
+        let noises = noiseOfCalls(calls.count, denoiser.shape(count), seed: configuration.run.seed)
         let (condition, further) = (Condition(labels: labels, numbers: numbers), configuration.network.maskInputs)
         let drawn = StudentSampler(denoiser: denoiser, sigmas: configuration.distil.studentSigmas.map { Float($0) })
             .sample(weights, condition: condition) { noises[$0] }

@@ -50,10 +50,8 @@ extension WeightsExport {
     package func write(
         _ model: ModelFolder, to path: String, _ configuration: RunConfiguration, inHalfPrecision: Bool = false
     ) throws -> (FileFingerprint, tensors: Int) {
-        let card = ModelCard(
-            name: (path as NSString).lastPathComponent, teacher: model.name,
-            steps: configuration.distil.studentSigmas.count, updates: updates, usage: model.pipeline.usage)
-        let folder = try StudentFolder(model, readme: card.text)
+        let (name, steps) = ((path as NSString).lastPathComponent, configuration.distil.studentSigmas.count)
+        let folder = try StudentFolder(model, readme: readme(of: model, name: name, steps: steps))
         return (try folder.write(to: path, inHalfPrecision: inHalfPrecision), folder.tensorCount)
     }
 
@@ -91,19 +89,11 @@ extension WeightsExport {
         }
         return (fingerprint, factors.count + alphas.count)
     }
-}
 
-/// The README of a student's folder. It begins with a header for model hubs.
-struct ModelCard {
-    /// The name of the student's folder, and that of the teacher.
-    let name: String, teacher: String
-    /// Network calls for one picture.
-    let steps: Int
-    /// The student's updates.
-    let updates: String
-    let usage: DiffusersUsage
-
-    var text: String {
+    /// The README of a student's folder with this name. It begins with a header for model hubs. `steps` are the network calls
+    /// for one picture.
+    private func readme(of model: ModelFolder, name: String, steps: Int) -> String {
+        let (teacher, usage) = (model.name, model.pipeline.usage)
         let loading = (["torch_dtype=torch.bfloat16"] + usage.loading).joined(separator: ", ")
         let drawing = (["num_inference_steps=\(steps)", "guidance_scale=0"] + usage.drawing).joined(separator: ", ")
         let version = usage.leastVersion.map {

@@ -177,9 +177,8 @@ package struct ModelFolder: PublishedModel {
     /// remember, can tell.
     package var signOfStudent: String? {
         if scheduler.isStudent { return "is itself a student, which draws in a few steps (\(scheduler.className))" }
-        let remembered = ["model_index.json", "\(pipeline.denoiserFolder)/config.json"].compactMap { file -> String? in
-            guard case .text(let name) = (try? files.json(file))?["_name_or_path"] else { return nil }
-            return name
+        let remembered = ["model_index.json", "\(pipeline.denoiserFolder)/config.json"].compactMap {
+            (try? files.json($0))?["_name_or_path"]?.string
         }
         // The name of its owner says nothing about a model.
         let own = name.firstIndex(of: "/").map { String(name[$0...]) } ?? name

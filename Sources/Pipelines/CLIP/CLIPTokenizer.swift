@@ -1,4 +1,3 @@
-import DMDFiles
 package import DMDPublished
 import Foundation
 
@@ -190,8 +189,7 @@ private struct TokenizerFiles {
             return
         }
         vocabulary = try JSONFile.decode(vocabularyPath)
-        guard let text = FileManager.default.contents(atPath: mergesPath) else { throw .missing(path: mergesPath) }
-        if LFSPointer.begins(text) { throw .notDownloaded(path: mergesPath) }
+        let text = try ModelFiles.contents(of: mergesPath)
         // The first line is a version.
         merges = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline).dropFirst().map {
             $0.split(separator: " ").map(String.init)

@@ -100,14 +100,7 @@ extension UNetConfiguration {
             ], orAbsent: true)
 
         let channels = try file.counts("block_out_channels")
-        let blockTypes = file["down_block_types"]?.elements ?? []
-        guard blockTypes.count == channels.count,
-            blockTypes.allSatisfy({ $0 == "DownBlock2D" || $0 == "CrossAttnDownBlock2D" })
-        else {
-            throw file.refusal(
-                "down_block_types", supported: "\(channels.count) times DownBlock2D or CrossAttnDownBlock2D")
-        }
-        let hasAttention = blockTypes.map { $0 == "CrossAttnDownBlock2D" }
+        let hasAttention = try file.attention(ofLevels: channels.count, attending: "CrossAttnDownBlock2D")
         let heads = try file.counts("attention_head_dim", levels: channels.count)
         guard zip(channels, heads).allSatisfy({ $0.isMultiple(of: $1) }) else {
             throw file.refusal("attention_head_dim", supported: "divisors of \(channels)")

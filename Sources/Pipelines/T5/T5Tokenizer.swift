@@ -1,4 +1,3 @@
-import DMDFiles
 import DMDPublished
 import Foundation
 
@@ -92,8 +91,7 @@ struct T5Tokenizer: Sendable {
 
     /// A protobuf message. Field 1 repeats a piece (1 its text, 2 its score); field 2 of field 3 is the character table.
     private static func read(model path: String) throws(ModelFolderError) -> Content {
-        guard let data = FileManager.default.contents(atPath: path) else { throw .missing(path: path) }
-        if LFSPointer.begins(data) { throw .notDownloaded(path: path) }
+        let data = try ModelFiles.contents(of: path)
         let message = fields(of: Bytes(data)[...])
         let pieces = message[1, default: []].map(fields).map { piece in
             let bits = piece[2]?.first.map { UInt32(littleEndianBytes: $0) } ?? 0

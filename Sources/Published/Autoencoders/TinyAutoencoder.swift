@@ -183,12 +183,9 @@ private struct Block {
         } else {
             branch = nil
         }
-        var convolutions: [ConvolutionLayer] = []
-        for number in [0, 2, 4] {
-            convolutions.append(
-                ConvolutionLayer(&layout, "\(name).conv.\(number)", inputs: width, outputs: width, kernel: 3))
+        convolutions = [0, 2, 4].map {
+            ConvolutionLayer(&layout, "\(name).conv.\($0)", inputs: width, outputs: width, kernel: 3)
         }
-        self.convolutions = convolutions
     }
 
     func callAsFunction(_ x: consuming Variable, _ weights: BoundWeights) -> Variable {

@@ -23,8 +23,7 @@ package struct JSONFile {
 
     /// Reads a whole JSON file as one type.
     package static func decode<Content: Decodable>(_ path: String) throws(ModelFolderError) -> Content {
-        guard let bytes = FileManager.default.contents(atPath: path) else { throw .missing(path: path) }
-        if LFSPointer.begins(bytes) { throw .notDownloaded(path: path) }
+        let bytes = try ModelFiles.contents(of: path)
         let decoder = JSONDecoder()
         decoder.allowsJSON5 = true  // Python writes -Infinity, which JSON does not know.
         do {
@@ -56,7 +55,7 @@ package struct JSONFile {
     /// The pipeline of a model's index that draws pictures of texts. Those that change a picture, or guide in another way,
     /// have the same parts.
     package var pipelineName: String {
-        guard case .text(let name) = values["_class_name"] else { return "" }
+        let name = values["_class_name"]?.string ?? ""
         return ["Img2Img", "Inpaint", "Legacy", "PAG"].reduce(name) { $0.replacing($1, with: "") }
     }
 
@@ -100,12 +99,9 @@ package struct JSONFile {
 
     /// The texts of an object, at least one, whatever their keys.
     package func texts(_ key: String) throws(ModelFolderError) -> [String] {
-        guard case .object(let object) = values[key] else { throw refusal(key, supported: "an object of texts") }
-        let texts = object.values.compactMap { value in
-            if case .text(let text) = value { text } else { nil }
-        }
-        guard !texts.isEmpty, texts.count == object.count else { throw refusal(key, supported: "an object of texts") }
-        return texts
+        guard case .object(let object) = values[key], !object.isEmpty, object.values.allSatisfy({ $0.string != nil })
+        else { throw refusal(key, supported: "an object of texts") }
+        return object.values.compactMap(\.string)
     }
 
     /// A whole number that divides all the given ones.
@@ -134,6 +130,15 @@ package struct JSONFile {
         guard counts.count == levels else { throw refusal(key, supported: "a number for each of \(levels) levels") }
         return counts
     }
+
+    /// For each level of a U-Net, true if its blocks have the type `attending`, and false if they have no attention.
+    package func attention(ofLevels levels: Int, attending: String) throws(ModelFolderError) -> [Bool] {
+        let types = values["down_block_types"]?.elements ?? []
+        guard types.count == levels, types.allSatisfy({ $0 == "DownBlock2D" || $0.string == attending }) else {
+            throw refusal("down_block_types", supported: "\(levels) times DownBlock2D or \(attending)")
+        }
+        return types.map { $0.string == attending }
+    }
 }
 
 package enum JSONValue: Sendable, Equatable {
@@ -149,6 +154,9 @@ package enum JSONValue: Sendable, Equatable {
         guard case .number(let number) = self, number > 0, number <= 1_048_576 else { return nil }
         return Int(exactly: number)
     }
+
+    /// The content of a text; nil for anything else.
+    package var string: String? { if case .text(let text) = self { text } else { nil } }
 
     /// The values of a list; none for anything else.
     package var elements: [JSONValue] {

@@ -1,5 +1,5 @@
 package import DMDFiles
-import Foundation
+package import Foundation
 
 /// The files of a model's folder, as diffusers writes it. It has a folder for each part, such as `unet` or `vae`.
 package struct ModelFiles: Sendable, Equatable {
@@ -10,6 +10,13 @@ package struct ModelFiles: Sendable, Equatable {
     /// True if the path is a folder of this format, even if the model is not supported or files are missing.
     package static func exists(_ path: String) -> Bool {
         ["model_index.json", "unet", "transformer"].contains { FileManager.default.fileExists(atPath: "\(path)/\($0)") }
+    }
+
+    /// Reads a whole file of any model.
+    package static func contents(of path: String) throws(ModelFolderError) -> Data {
+        guard let bytes = FileManager.default.contents(atPath: path) else { throw .missing(path: path) }
+        if LFSPointer.begins(bytes) { throw .notDownloaded(path: path) }
+        return bytes
     }
 
     /// True if there is a folder for the part.

@@ -25,5 +25,5 @@ package protocol Scheduler: Sendable {
 
 extension Scheduler {
     /// The class of a student's scheduler in diffusers.
-    package var className: String { if case .text(let name) = studentFile["_class_name"] { name } else { "" } }
+    package var className: String { studentFile["_class_name"]?.string ?? "" }
 }

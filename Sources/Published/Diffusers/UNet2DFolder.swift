@@ -71,12 +71,7 @@ extension UNet2DConfiguration {
                 "time_embedding_dim": .null, "time_embedding_type": "positional", "upsample_type": "conv",
             ], orAbsent: true)
         let channels = try file.counts("block_out_channels")
-        let types = file["down_block_types"]?.elements ?? []
-        guard types.count == channels.count, types.allSatisfy({ $0 == "DownBlock2D" || $0 == "AttnDownBlock2D" }) else {
-            throw file.refusal(
-                "down_block_types", supported: "\(channels.count) times DownBlock2D or AttnDownBlock2D")
-        }
-        let attends = types.map { $0 == "AttnDownBlock2D" }
+        let attends = try file.attention(ofLevels: channels.count, attending: "AttnDownBlock2D")
         try file.require(["up_block_types": .list(attends.reversed().map { $0 ? "AttnUpBlock2D" : "UpBlock2D" })])
         let sides = try file.counts("sample_size", levels: 2)
         let unit = 1 << (channels.count - 1)

@@ -143,7 +143,7 @@ package enum SingleFileModel {
         }
         if ["lora_", ".lora.", ".hada_", ".lokr_"].contains(where: names.contains) {
             return "is a LoRA file, an addition to a model; put both into one folder and name it: "
-                + command(path, "merged", "--into MODEL")
+                + command(path, "merged --into MODEL")
         }
         if ["down_blocks.", "pos_embed.proj.", "text_model.", "quant_conv.", "control_model.", "emb_params"].contains(
             where: names.contains)
@@ -153,8 +153,7 @@ package enum SingleFileModel {
         return nil
     }
 
-    private static func command(_ path: String, _ folder: String, _ option: String? = nil) -> String {
-        ([ShippedScript.convertModel.command, path.forShell, folder] + [option].compactMap(\.self)).joined(
-            separator: " ")
+    private static func command(_ path: String, _ arguments: String) -> String {
+        "\(ShippedScript.convertModel.command) \(path.forShell) \(arguments)"
     }
 }
