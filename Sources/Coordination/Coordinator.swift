@@ -150,13 +150,10 @@ package struct Coordinator: Sendable {
     }
 
     /// A coordinator of a run of `rankCount` ranks on this machine.
-    package init(
-        runName: String, pid: Int32, rankCount: Int, restartBudget: Int?, lastLaunchNumber: Int = 0,
-        ratios: [String: RatioSchedule] = [:], limits: Membership.Limits = Membership.Limits()
-    ) {
+    package init(runName: String, pid: Int32, rankCount: Int, restartBudget: Int?, lastLaunchNumber: Int = 0) {
         self.init(
             runName: runName, pid: pid, hosts: HostPool(ranksHere: rankCount), restartBudget: restartBudget,
-            history: History(lastLaunchNumber: lastLaunchNumber, ratios: ratios), limits: limits)
+            history: History(lastLaunchNumber: lastLaunchNumber))
     }
 
     package var launchNumber: Int { supervisor.launchNumber }

@@ -70,7 +70,7 @@ package enum HostListParser {
         var names: [String] = []
         for item in topLevelItems(list) {
             guard let open = item.firstIndex(of: "[") else {
-                guard isHostName(Substring(item)) else { throw HostListError(line: 1, text: list) }
+                guard (try? HostLineParser.checked(name: item)) != nil else { throw HostListError(line: 1, text: list) }
                 names.append(item)
                 continue
             }
@@ -102,10 +102,6 @@ package enum HostListParser {
             if character == ",", depth == 0 { items.append("") } else { items[items.count - 1].append(character) }
         }
         return items.filter { !$0.isEmpty }
-    }
-
-    private static func isHostName(_ text: Substring) -> Bool {
-        (try? HostLineParser.checked(name: String(text))) != nil
     }
 }
 

@@ -285,19 +285,11 @@ package struct RunProgress: Sendable {
                 return (.refused(reason: "ratio \(ratio): it must be 1 to \(Self.maximumRatio)"), [])
             }
             guard let segment = try scheduler?.setRatio(ratio) else { throw .noStudent }
+            let (first, steps) = (segment.firstStep, scheduler?.endStep ?? 0)
+            let event = RunEvent.ratioSet(stage: name, step: first, steps: steps, ratio: ratio)
             return (
-                .accepted(
-                    step: segment.firstStep,
-                    message:
-                        "ratio \(ratio) from step \(segment.firstStep) on; \(name) now has \(scheduler?.endStep ?? 0) steps"
-                ),
-                [
-                    .ratioChanged(stage: name, segment: segment),
-                    .event(
-                        launchNumber: begunIn,
-                        .ratioSet(
-                            stage: name, step: segment.firstStep, steps: scheduler?.endStep ?? 0, ratio: ratio)),
-                ]
+                .accepted(step: first, message: "ratio \(ratio) from step \(first) on; \(name) now has \(steps) steps"),
+                [.ratioChanged(stage: name, segment: segment), .event(launchNumber: begunIn, event)]
             )
         case .checkpointNow:
             guard let step = try scheduler?.saveSoon() else { throw .nothingTrained }

@@ -2,7 +2,7 @@
 ///
 /// A worker holds the window it runs and the one after it, never more, so a request takes effect at most two
 /// windows ahead. The kind of a step depends on the ratio's segments only, never on when a window was granted.
-package struct StepScheduler: Codable, Equatable, Sendable {
+package struct StepScheduler: Equatable, Sendable {
     /// How long a window should last, seconds: the time within which a request takes effect is twice this.
     package static let windowSeconds = 2.0
     /// A window never has more steps than this, because its plan would not fit into a message.
@@ -235,7 +235,7 @@ package enum StageRefusal: Error, Equatable, Sendable {
 /// that the last stall is at most the allowed share of the time.
 ///
 /// A save changes no bit of the training. So this decision may depend on clocks, unlike that of the ratio.
-package struct SaveSpacing: Codable, Equatable, Sendable {
+package struct SaveSpacing: Equatable, Sendable {
     /// Saves are at most this many intervals apart, because a lost rank costs all steps since the last save.
     static let largestMultiple = 100
 

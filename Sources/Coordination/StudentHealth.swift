@@ -108,34 +108,30 @@ package struct StudentHealth: Codable, Equatable, Sendable {
     private static let doubtfulContrast = 1.5
     private static let doubtfulLag = 0.25
 
-    private static func mean(_ metric: StudentMetric, of updates: [StudentHistory.Update]) -> Double? {
-        let values = updates.compactMap { $0[metric] }
-        return values.isEmpty ? nil : values.reduce(0, +) / Double(values.count)
-    }
-
     /// The data's contrast, and the standard deviation of their brightness. Flat pictures differ far more from each other than within
     /// themselves. That spread is their contrast then.
     private static func dataScales(_ updates: [StudentHistory.Update]) -> (contrast: Double, between: Double) {
-        let (within, brightness) = (mean(.dataContrast, of: updates) ?? 0, mean(.dataBrightness, of: updates) ?? 0)
-        let between = max(0, (mean(.dataBrightnessSquare, of: updates) ?? 0) - brightness * brightness).squareRoot()
+        let (within, brightness) = (updates.mean(.dataContrast) ?? 0, updates.mean(.dataBrightness) ?? 0)
+        let between = max(0, (updates.mean(.dataBrightnessSquare) ?? 0) - brightness * brightness).squareRoot()
         return (max(within, between > 2 * within ? between : 0, 1e-6), between)
     }
 
     private init(_ updates: [StudentHistory.Update]) {
-        func mean(_ metric: StudentMetric) -> Double? { Self.mean(metric, of: updates) }
         grade = .healthy
-        let (within, brightness) = (mean(.dataContrast) ?? 0, mean(.dataBrightness) ?? 0)
+        let (within, brightness) = (updates.mean(.dataContrast) ?? 0, updates.mean(.dataBrightness) ?? 0)
         let contrast = Self.dataScales(updates).contrast
-        brightnessDrift = ((mean(.brightness) ?? 0) - brightness) / contrast
+        brightnessDrift = ((updates.mean(.brightness) ?? 0) - brightness) / contrast
         brightnessDistance =
             updates.map { abs(($0[.brightness] ?? 0) - ($0[.dataBrightness] ?? 0)) }.reduce(0, +)
             / Double(updates.count) / contrast
-        teacherError = mean(.teacherError)
-        contrastRatio = ((mean(.contrast) ?? 0) + (contrast - within)) / contrast
+        teacherError = updates.mean(.teacherError)
+        contrastRatio = ((updates.mean(.contrast) ?? 0) + (contrast - within)) / contrast
         criticLag = CriticLag.of(updates)
-        if let real = mean(.realLogit), let generated = mean(.generatedLogit) { headGap = real - generated }
-        matchingGradient = mean(.matchingGradient)
-        ganGradient = mean(.ganGradient)
+        if let real = updates.mean(.realLogit), let generated = updates.mean(.generatedLogit) {
+            headGap = real - generated
+        }
+        matchingGradient = updates.mean(.matchingGradient)
+        ganGradient = updates.mean(.ganGradient)
         gradientRatio = GradientRatio.of(updates)
         self.updates = updates.count
     }

@@ -81,6 +81,14 @@ package struct StudentHistory: Equatable, Sendable {
     }
 }
 
+extension [StudentHistory.Update] {
+    /// The mean over the updates that have the metric; nil if none has it.
+    func mean(_ metric: StudentMetric) -> Double? {
+        let values = compactMap { $0[metric] }
+        return values.isEmpty ? nil : values.reduce(0, +) / Double(values.count)
+    }
+}
+
 /// Compares two gradients at the student's images: that of the GAN and that of distribution matching.
 package enum GradientRatio {
     /// The mean norm of the GAN's gradient at an image, with its weight, divided by that of the matching loss. Nil if
@@ -90,11 +98,8 @@ package enum GradientRatio {
     /// This is a ratio of means over `updates`. A mean of ratios would depend mostly on the few updates with a small
     /// matching gradient.
     package static func of(_ updates: [StudentHistory.Update]) -> Double? {
-        let matching = updates.compactMap { $0[.matchingGradient] }
-        let gan = updates.compactMap { $0[.ganGradient] }
-        guard !matching.isEmpty, !gan.isEmpty else { return nil }
-        let mean = matching.reduce(0, +) / Double(matching.count)
-        return mean > 0 ? gan.reduce(0, +) / Double(gan.count) / mean : nil
+        guard let matching = updates.mean(.matchingGradient), matching > 0 else { return nil }
+        return updates.mean(.ganGradient).map { $0 / matching }
     }
 }
 

@@ -300,7 +300,6 @@ package struct Supervisor: Sendable {
         case .resizing(let reason):
             guard isOrderlyStop(processEnd) else { return failed(processEnd, cause: cause, culprit: culprit, at: now) }
             lastCause = reason
-            state = .backingOff(until: now)
             return launch(at: now)
         case .reaping(let reason, _, let isHost):
             if finishedAt != nil { return end(.done, "finished; \(reason)") }
@@ -330,8 +329,7 @@ package struct Supervisor: Sendable {
             if !hasBeenComplete, now - firstLoss >= Self.hostWaitSeconds {
                 return end(.stoppedResumable, "no launch could reach all of its hosts; last cause: \(cause)")
             }
-            state = .backingOff(until: now)
-            return tick(at: now)
+            return launch(at: now)
         }
         guard restartsUsed < restartBudget else {
             return end(
