@@ -18,10 +18,5 @@ final class Inbox: Sendable {
     }
 
     /// Takes everything that has arrived, in order.
-    func take() -> [Coordinator.Event] {
-        events.withLock { events in
-            defer { events = [] }
-            return events
-        }
-    }
+    func take() -> [Coordinator.Event] { events.withLock { exchange(&$0, with: []) } }
 }

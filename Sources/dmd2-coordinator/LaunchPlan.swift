@@ -22,7 +22,7 @@ struct LaunchPlan: Sendable {
         (settings, sizes, microbatches) = (configuration.launch, check.sizes, check.microbatches)
         self.workerArguments = workerArguments
         mpirun = lender == nil ? try MPIProgram(settings.mpirun, library: check.mpiLibrary) : nil
-        monitor = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
+        monitor = try Installation.ownPath()
         worker = try Installation.program("dmd2-worker")
     }
 

@@ -33,8 +33,7 @@ struct LentRanks {
         guard communicator.size == launcher.taskCount else {
             let library = MPICommunicator.libraryVersion.prefix { $0 != "," }
             let own = (try? Installation.program("mpirun")) ?? "the mpirun of that version"
-            throw RankFailure(
-                status: .unavailable, reason: "this mpirun does not fit the programs' \(library); use \(own)")
+            throw CommandFailure(.unavailable, "this mpirun does not fit the programs' \(library); use \(own)")
         }
         let names = [ControlEnvironment.endpoint, ControlEnvironment.launchNumber]
         let order = try communicator.broadcast(

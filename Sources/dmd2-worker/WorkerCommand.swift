@@ -32,8 +32,7 @@ struct WorkerCommand: ParsableCommand {
             }
             try command.run(lent: lent?.communicator)
         } catch {
-            let failure = RankFailure(error)
-            leave(failure.status, failure.reason)
+            leave(ExitStatus(for: error) ?? .unexpectedFailure, "\(error)")
         }
         endProcess(ExitStatus.done.rawValue)
     }
@@ -51,7 +50,7 @@ struct WorkerCommand: ParsableCommand {
 
     private func run(lent: MPICommunicator?) throws {
         StandardStream.outliveReaders()
-        if let problem = Failpoint.environmentProblem { throw RankFailure(status: .usage, reason: problem) }
+        if let problem = Failpoint.environmentProblem { throw CommandFailure(.usage, problem) }
         let given: RunConfiguration = try options.configuration(settings: launchedRankOverride)
         try StagePlan(given).checkContains(options.lastStage.until)
         // A coordinator has decided about the lengths already.
@@ -67,10 +66,10 @@ struct WorkerCommand: ParsableCommand {
         let control = try connect(&configuration, lengths, communicator)
         limitNewFiles(of: configuration)
         func fail(_ error: any Error) -> Never {
-            let failure = RankFailure(error)
-            control.failed(failure.status, reason: failure.reason)
-            Self.say("rank \(communicator.rank): \(failure.reason)")
-            communicator.abort(code: failure.status.rawValue)
+            let status = ExitStatus(for: error) ?? .unexpectedFailure
+            control.failed(status, reason: "\(error)")
+            Self.say("rank \(communicator.rank): \(error)")
+            communicator.abort(code: status.rawValue)
         }
         NetworkDevice.endProcess = fail
         do {
@@ -167,22 +166,6 @@ struct WorkerCommand: ParsableCommand {
     private static func say(_ text: String) {
         let lines = text.split(whereSeparator: \.isNewline).map { "dmd2-worker: \($0)\n" }
         StandardStream.error.write(lines.joined())
-    }
-}
-
-/// Why a rank ends, and with which status.
-struct RankFailure: Error {
-    let status: ExitStatus
-    let reason: String
-
-    init(status: ExitStatus, reason: String) { (self.status, self.reason) = (status, reason) }
-
-    init(_ error: any Error) {
-        if let failure = error as? RankFailure {
-            self = failure
-        } else {
-            self.init(status: ExitStatus(for: error) ?? .unexpectedFailure, reason: "\(error)")
-        }
     }
 }
 

@@ -12,7 +12,7 @@ extension Launcher {
             if launcher.task == 1 {
                 StandardError.write(
                     line: "the first of these \(launcher.taskCount) tasks starts the run, and the others end; "
-                        + "for a run in each, set \(ownRun)=1", from: "dmd2")
+                        + "for a run in each, set \(ownRun)=1")
             }
             forget()
             return launcher.task == 0 ? try await body(launcher.settings) : 0

@@ -1,6 +1,15 @@
 package import ArgumentParser
 import Foundation
 
+extension ParsableArguments {
+    /// Throws a `ValidationError` if an option is given, and is less than 1 or more than `most`.
+    package func checkCount(_ option: String, _ count: Int?, most: Int? = nil) throws {
+        guard let count, count < 1 || count > most ?? .max else { return }
+        let fault = most.map { "outside 1 to \($0)" } ?? "less than 1"
+        throw ValidationError("\(option) \(count) is \(fault)")
+    }
+}
+
 /// The options for starting a run. The first program passes them on to the programs that it starts.
 package struct RunOptions: ParsableArguments {
     @OptionGroup package var overrides: ConfigurationOverrides
@@ -20,9 +29,7 @@ package struct RunOptions: ParsableArguments {
     package init() {}
 
     /// Throws a `ValidationError` if a value is impossible.
-    package func validate() throws {
-        if let stopAfter, stopAfter < 1 { throw ValidationError("--stop-after \(stopAfter) is less than 1") }
-    }
+    package func validate() throws { try checkCount("--stop-after", stopAfter) }
 
     /// The configuration in a file with these options. `settings` are further overrides, which win.
     package func configuration<Configuration: RunnableConfiguration>(
@@ -80,7 +87,7 @@ package struct BudgetOptions: ParsableArguments {
         if let minutes, !(0.1...1e6).contains(minutes) {
             throw ValidationError("--minutes \(minutes) is outside 0.1 to 1000000")
         }
-        if let calls, !(1...8).contains(calls) { throw ValidationError("--calls \(calls) is outside 1 to 8") }
+        try checkCount("--calls", calls, most: 8)
         if calls != nil, minutes == nil {
             throw ValidationError(
                 "--calls needs --minutes; in a configuration, distil.studentSigmas has a level for each call")

@@ -6,8 +6,7 @@ extension RunFolder {
     /// Every published checkpoint with the result of its check, in the order of the run's stages and steps. Without
     /// `hashingContent`, the check compares only the lengths of the files.
     package func checkpoints(hashingContent: Bool) throws -> [CheckpointLine] {
-        let stages = (try? FileManager.default.contentsOfDirectory(atPath: layout.checkpoints)) ?? []
-        return try RunStage.inOrder(stages).flatMap { stage in
+        try RunStage.inOrder(DurableFolder.sortedNames(in: layout.checkpoints)).flatMap { stage in
             let store = layout.checkpoints(of: stage)
             let best = try store.best()?.manifest.step
             return try store.inspectRemaining(hashingContent: hashingContent)
@@ -20,14 +19,13 @@ extension RunFolder {
 
     /// Throws `noCheckpoint` unless a run has begun here, which may not have saved anything yet.
     package func checkHoldsRun() throws(CommandFailure) {
-        guard FileManager.default.fileExists(atPath: layout.configuration) else { throw noCheckpoint }
+        guard layout.holdsRun else { throw noCheckpoint }
     }
 
     /// The checkpoints on the machines of the ranks, in the same order. Their manifests are in the run folder until the
     /// stage ends. Only the ranks can check the files.
     package func nodeCheckpoints() throws -> [CheckpointLine] {
-        let stages = (try? FileManager.default.contentsOfDirectory(atPath: layout.nodeCheckpoints)) ?? []
-        return try RunStage.inOrder(stages).flatMap { stage in
+        try RunStage.inOrder(DurableFolder.sortedNames(in: layout.nodeCheckpoints)).flatMap { stage in
             try layout.nodeCheckpoints(of: stage).inspectRemaining(hashingContent: false)
                 .map { CheckpointLine(stage: stage, $0, best: nil, hashed: false) }
         }

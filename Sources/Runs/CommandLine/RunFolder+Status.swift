@@ -6,7 +6,7 @@ extension RunFolder {
     /// The failure of a command that needs a coordinator and finds none.
     package var noCoordinator: CommandFailure {
         let problem =
-            FileManager.default.fileExists(atPath: layout.configuration)
+            layout.holdsRun
             ? "the run is not live; continue it with dmd2 run \(path.pathForShell)"
             : "there is no run; start one with dmd2 run CONFIG"
         return CommandFailure(.unavailable, "\(path): \(problem)")

@@ -67,8 +67,7 @@ package struct RunFolder: Sendable {
     }
 
     package static var all: [RunFolder] {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? []
-        return names.sorted().map { RunFolder(path: "\(parent)/\($0)") }
+        DurableFolder.sortedNames(in: parent).map { RunFolder(path: "\(parent)/\($0)") }
     }
 
     package var layout: RunFolderLayout { RunFolderLayout(path) }

@@ -41,8 +41,7 @@ package enum ConfigurationError: ErrorWithExitStatus, Equatable {
     /// What to type instead of a path without a configuration.
     private static func advice(instead path: String) -> String {
         if DurableFolder.isFolder(path) {
-            let names = ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
-            let run = names.first { RecordedRun(at: "\(path)/\($0)") != nil }
+            let run = DurableFolder.sortedNames(in: path).first { RecordedRun(at: "\(path)/\($0)") != nil }
             return "it holds no run; to continue one, name its folder"
                 + (run.map { ", such as \(path)/\($0)" } ?? "; if it holds data, add --minutes 10")
         }

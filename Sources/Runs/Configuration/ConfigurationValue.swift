@@ -73,8 +73,7 @@ extension String: ConfigurationListElement {
         let escaped = unicodeScalars.map { scalar -> String in
             switch scalar {
             case "\"", "\\": return "\\\(scalar)"
-            case _ where scalar.value < 0x20:
-                return "\\x" + (scalar.value < 16 ? "0" : "") + String(scalar.value, radix: 16)
+            case _ where scalar.value < 0x20: return String(format: "\\x%02x", scalar.value)
             default: return String(scalar)
             }
         }

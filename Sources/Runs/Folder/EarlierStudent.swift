@@ -58,10 +58,7 @@ extension RunFolderLayout {
     }
 
     /// The hash that identifies the newest checkpoint of the distillation.
-    private var newestStudent: String? {
-        try? checkpoints(of: RunStage.distil.rawValue).newestCommitted(below: nil, settingAside: false).found?
-            .manifestSHA256
-    }
+    private var newestStudent: String? { try? newestCheckpoint(of: .distil)?.manifestSHA256 }
 
     fileprivate func isEntry(_ entry: String, among paths: [String]) -> Bool {
         paths.contains { "\(path)/\(entry)/".hasPrefix($0 + "/") }

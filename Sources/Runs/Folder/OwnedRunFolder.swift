@@ -72,7 +72,7 @@ package final class OwnedRunFolder {
         }
         try choices?.write(to: layout)
         unrecordedSettings = settings
-        if !FileManager.default.fileExists(atPath: layout.configuration) { try recordSettings() }
+        if !layout.holdsRun { try recordSettings() }
         limitReaders()
     }
 
@@ -86,7 +86,7 @@ package final class OwnedRunFolder {
             try AtomicFile.remove(layout.journal)
             try AtomicFile.remove(layout.journal + "-journal")
             StandardError.write(
-                line: "\(layout.journal) was damaged when the folder was copied; a new one begins", from: "dmd2")
+                line: "\(layout.journal) was damaged when the folder was copied; a new one begins")
         }
         try AtomicFile.remove(layout.coordinatorAddress)
     }
@@ -120,18 +120,17 @@ package final class OwnedRunFolder {
     }
 
     private static func checkSettings<Configuration: RunnableConfiguration>(_ configuration: Configuration) throws {
-        let path = configuration.run.folder
-        let recorded = RunFolderLayout(path).configuration
-        guard FileManager.default.fileExists(atPath: recorded) else { return }
-        let earlier = try Configuration.loadRecorded(inRunFolder: path)
+        let layout = RunFolderLayout(configuration.run.folder)
+        guard layout.holdsRun else { return }
+        let earlier = try Configuration.loadRecorded(inRunFolder: layout.path)
         let unchanged = try configuration.unchangedFiles(since: earlier)
         let refused = configuration.differences(from: earlier)
-            .filter { !unchanged.contains($0.key) && !RunFolderLayout(path).allows($0) }
+            .filter { !unchanged.contains($0.key) && !layout.allows($0) }
         guard refused.isEmpty else {
             let canKeepTeacher = refused.allSatisfy { $0.binding.isAfterTeacher }
             throw RunFolderError.otherSettings(
-                folder: path, differences: refused.map(\.description),
-                hasTeacher: canKeepTeacher && RunFolderLayout(path).savedUpdates(of: .teacher) > 0)
+                folder: layout.path, differences: refused.map(\.description),
+                hasTeacher: canKeepTeacher && layout.savedUpdates(of: .teacher) > 0)
         }
     }
 }

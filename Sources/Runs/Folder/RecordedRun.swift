@@ -9,8 +9,7 @@ struct RecordedRun {
     /// The run that a path names: its folder, or `run.yaml` in it. Nil for anything else, such as a copy of `run.yaml` in
     /// another place.
     init?(at path: String) {
-        let layout = RunFolderLayout(path)
-        if FileManager.default.fileExists(atPath: layout.configuration) {
+        if RunFolderLayout(path).holdsRun {
             folder = path
             return
         }

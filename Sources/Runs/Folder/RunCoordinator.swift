@@ -43,13 +43,16 @@ package struct RunCoordinator {
             case .withdraw(let stage, let step): try withdraw(stage: stage, after: step)
             case .record(let entry):
                 counters.note(entry)
-                if case .event(_, let event) = entry {
-                    if event.showsWork { recordSettings() }
-                    if event == .finished { isComplete = true }
-                }
-                if case .checkpointCommitted(let stage, let step, _, _) = entry {
+                switch entry {
+                // Either event shows that the start of the run has succeeded.
+                case .event(_, .stageBegun): recordSettings()
+                case .event(_, .finished):
+                    recordSettings()
+                    isComplete = true
+                case .checkpointCommitted(let stage, let step, _, _):
                     try folder.layout.checkpoints(of: stage).reach(
                         .journal, step: step, launchNumber: state.launchNumber)
+                default: break
                 }
                 try record(entry)
             case .log(let line): log(line)
@@ -157,16 +160,6 @@ package struct RunCoordinator {
             // If this fails, the next save removes the files, but then the steps wait for it.
             try? store.abandon(store.saveInProgress(step: checkpoint.step, launchNumber: launchNumber))
             post(.publishFailed(checkpoint, launchNumber: launchNumber, reason: reason))
-        }
-    }
-}
-
-extension RunEvent {
-    /// True if the start of the run has succeeded.
-    fileprivate var showsWork: Bool {
-        switch self {
-        case .stageBegun, .finished: true
-        default: false
         }
     }
 }

@@ -12,10 +12,11 @@ extension RunFolderLayout {
 
     /// The files and whole folders of the run, relative to its folder and without the lock and the kept runs. `run.yaml` is the last.
     var ownEntries: [String] {
-        let entries = Self.names(in: path).flatMap { name in
+        let entries = DurableFolder.sortedNames(in: path).flatMap { name in
             if Self.isOwn(name) { return [name] }
             guard Self.namesInSharedFolder(name) != nil else { return [] }
-            return Self.names(in: "\(path)/\(name)").filter { Self.isOwn($0, in: name) }.map { "\(name)/\($0)" }
+            return DurableFolder.sortedNames(in: "\(path)/\(name)").filter { Self.isOwn($0, in: name) }
+                .map { "\(name)/\($0)" }
         }
         return entries.filter { $0 != Self.configurationName } + entries.filter { $0 == Self.configurationName }
     }
@@ -27,7 +28,7 @@ extension RunFolderLayout {
 
     /// The earlier states of this run with a finished student. One with a lock has been started by itself, and is the user's.
     package var keptRuns: [RunFolderLayout] {
-        Self.names(in: path).filter(Self.isNameOfKeptRun).map { RunFolderLayout("\(path)/\($0)") }
+        DurableFolder.sortedNames(in: path).filter(Self.isNameOfKeptRun).map { RunFolderLayout("\(path)/\($0)") }
             .filter { $0.isOfRun && !DurableFolder.isFile($0.lock) }
     }
 
@@ -84,10 +85,6 @@ extension RunFolderLayout {
     /// The name that a temporary file of ``AtomicFile`` was to get; any other name as it is.
     private static func finalName(of name: String) -> String {
         name.wholeMatch(of: /\.(.+)\.\d+/).map { String($0.1) } ?? name
-    }
-
-    private static func names(in folder: String) -> [String] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
     }
 
     /// Empty if the file cannot be read.

@@ -91,9 +91,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     private static let logsPrefix = "launch-"
     /// Number of the last launch that left logs; 0 if none did.
     package var lastLoggedLaunch: Int {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: logs)) ?? []
-        return names.filter { $0.hasPrefix(Self.logsPrefix) }.compactMap { Int($0.dropFirst(Self.logsPrefix.count)) }
-            .max() ?? 0
+        DurableFolder.sortedNames(in: logs).filter { $0.hasPrefix(Self.logsPrefix) }
+            .compactMap { Int($0.dropFirst(Self.logsPrefix.count)) }.max() ?? 0
     }
     /// The keys that a run makes for itself.
     package var ownKeys: String { path + "/own-keys" }
@@ -106,6 +105,14 @@ package struct RunFolderLayout: Sendable, Equatable {
     /// The folder for the run that the last fresh start moved aside.
     package var previous: String { path + "/" + Self.previousName }
 
+    /// True if a run has begun here, which may not have saved anything yet.
+    package var holdsRun: Bool { FileManager.default.fileExists(atPath: configuration) }
+
+    /// The newest published checkpoint of a stage; nil if there is none. Sets nothing aside.
+    func newestCheckpoint(of stage: RunStage) throws(CheckpointError) -> Checkpoint? {
+        try checkpoints(of: stage.rawValue).newestCommitted(below: nil, settingAside: false).found
+    }
+
     /// True if a stage, or one after it, has saved something that the run goes on from.
     package func hasSaved(_ stage: RunStage) -> Bool {
         RunStage.allCases.filter(stage.isAtMost).flatMap(stores(of:))
@@ -116,8 +123,8 @@ package struct RunFolderLayout: Sendable, Equatable {
     /// none.
     package func savedUpdates(of stage: RunStage) -> Int {
         let network = stage == .distil ? "student" : stage.rawValue
-        let search = try? checkpoints(of: stage.rawValue).newestCommitted(below: nil, settingAside: false)
-        return search?.found?.manifest.metadata["updates.\(network)"].flatMap { Int($0) } ?? 0
+        let newest = try? newestCheckpoint(of: stage)
+        return newest?.manifest.metadata["updates.\(network)"].flatMap { Int($0) } ?? 0
     }
 
     /// True if a run has written more than its configuration here.
@@ -139,6 +146,13 @@ extension RunFolderLayout {
     package func withdraw(stage: String, after step: Int) throws(CheckpointError) -> [Int] {
         _ = try nodeCheckpoints(of: stage).withdraw(after: step)
         return try checkpoints(of: stage).withdraw(after: step)
+    }
+}
+
+extension DurableFolder {
+    /// The names in a folder; none if it cannot be read.
+    package static func sortedNames(in folder: String) -> [String] {
+        ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
     }
 }
 

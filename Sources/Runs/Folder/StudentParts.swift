@@ -58,11 +58,7 @@ package struct StudentParts: Sendable {
 extension RunFolder {
     /// Throws if `run.yaml` is cut short, or if a file has changed whose bytes decide the samples of the newest student.
     package func checkPartsOfStudent() throws {
-        guard
-            let newest = try layout.checkpoints(of: RunStage.distil.rawValue).newestCommitted(
-                below: nil, settingAside: false
-            ).found
-        else { return }
+        guard let newest = try layout.newestCheckpoint(of: .distil) else { return }
         _ = try RunSettings.loadRecorded(inRunFolder: path)
         try StudentParts(layout).check(against: newest)
     }

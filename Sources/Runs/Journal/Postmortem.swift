@@ -150,22 +150,18 @@ package enum LaunchOutcome: String, Sendable, Encodable {
     package init(of record: LaunchEntry, events: [RecordedEvent]) {
         let own = events.filter { $0.launchNumber == record.launchNumber }.map(\.event)
         // If the run is stopped between a failed launch and the next one, that event says nothing about this launch.
-        let end = own.reversed().lazy.compactMap { event -> (status: ExitStatus, lostState: Bool?)? in
-            guard case .runEnded(let status, let message, let lostState) = event, message == record.cause ?? message
-            else {
-                return nil
-            }
-            return (status, lostState)
-        }.first
-        if let end {
+        for case .runEnded(let status, let message, let lostState)? in own.reversed()
+        where message == record.cause ?? message {
             self =
-                switch end.status {
-                case _ where end.lostState == true: .failed
+                switch status {
+                case _ where lostState == true: .failed
                 case .done: own.contains(.finished) ? .finished : .stopped
                 case .stoppedResumable: .stopped
                 default: .failed
                 }
-        } else if let cause = record.cause {
+            return
+        }
+        if let cause = record.cause {
             self = own.contains(.resize(reason: cause)) ? .resized : .failed
         } else {
             self = .open

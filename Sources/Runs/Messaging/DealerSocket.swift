@@ -34,9 +34,7 @@ package struct DealerSocket: ~Copyable {
     @discardableResult
     package func send(_ message: some Encodable, timeoutMilliseconds: Int = 0) throws(MessagingError) -> Bool {
         let frames = try WireFormat.frames(of: message)
-        if timeoutMilliseconds > 0 {
-            guard try socket.wait(until: .writable, timeoutMilliseconds: timeoutMilliseconds) else { return false }
-        }
+        if timeoutMilliseconds > 0, try !isConnected(timeoutMilliseconds: timeoutMilliseconds) { return false }
         return try socket.send(frames)
     }
 

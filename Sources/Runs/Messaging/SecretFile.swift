@@ -1,20 +1,23 @@
 package import DMDCoordination
 import DMDFiles
+import Foundation
 import Glibc
 
 /// A small file whose content must stay with its owner: a key, a token. Threading: free.
 package enum SecretFile {
+    private static let maximumBytes = 256
+
     /// The first line of a file that nobody but its owner can read.
     ///
     /// The owner must be this process's user or root. Throws a `SecretFileError` otherwise, or if the file holds
     /// nothing or more than `maximumBytes`.
-    package static func read(_ path: String, maximumBytes: Int = 256) throws(SecretFileError) -> String {
-        try read(path, forbidden: S_IRWXG | S_IRWXO, maximumBytes: maximumBytes)
+    package static func read(_ path: String) throws(SecretFileError) -> String {
+        try read(path, forbidden: S_IRWXG | S_IRWXO)
     }
 
     /// The first line of a file that others may read, as a public key, but not change.
     static func readPublic(_ path: String) throws(SecretFileError) -> String {
-        try read(path, forbidden: S_IWGRP | S_IWOTH, maximumBytes: 256)
+        try read(path, forbidden: S_IWGRP | S_IWOTH)
     }
 
     /// Throws if others could replace files in a folder. They can if the folder belongs to another user than this
@@ -35,7 +38,7 @@ package enum SecretFile {
         }
     }
 
-    private static func read(_ path: String, forbidden: mode_t, maximumBytes: Int) throws(SecretFileError) -> String {
+    private static func read(_ path: String, forbidden: mode_t) throws(SecretFileError) -> String {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw .unreadable(path: path, reason: systemErrorText()) }
         defer { close(descriptor) }
@@ -118,8 +121,5 @@ package struct SecretFileError: ErrorWithExitStatus, Equatable {
             exitStatus: .runFolderUnusable)
     }
 
-    private static func octal(_ mode: UInt32) -> String {
-        let digits = String(mode, radix: 8)
-        return String(repeating: "0", count: max(0, 4 - digits.count)) + digits
-    }
+    private static func octal(_ mode: UInt32) -> String { String(format: "%04o", mode) }
 }

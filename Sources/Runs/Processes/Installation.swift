@@ -29,7 +29,8 @@ package enum Installation {
         return NamedConfiguration.all(forProgramAt: own)
     }
 
-    private static func ownPath() throws -> String {
+    /// The file of the running program.
+    package static func ownPath() throws -> String {
         try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     }
 }
@@ -46,8 +47,7 @@ package struct NamedConfiguration: Sendable, Equatable {
         var folder = URL(fileURLWithPath: path).deletingLastPathComponent()
         while folder.path != "/" {
             let configurations = folder.appendingPathComponent("configs")
-            let names = (try? FileManager.default.contentsOfDirectory(atPath: configurations.path)) ?? []
-            let files = names.filter { $0.hasSuffix(".yaml") }.sorted()
+            let files = DurableFolder.sortedNames(in: configurations.path).filter { $0.hasSuffix(".yaml") }
             if !files.isEmpty {
                 return files.map { Self(name: String($0.dropLast(5)), path: "\(configurations.path)/\($0)") }
             }

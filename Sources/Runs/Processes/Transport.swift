@@ -26,9 +26,7 @@ package struct Transport: Codable, Equatable, Sendable {
         host: String, layer: String, openFiles: [String], networks: String?, of interfaces: [NetworkInterface],
         deviceClasses: String = "/sys/class"
     ) {
-        func names(_ path: String) -> [String] {
-            ((try? FileManager.default.contentsOfDirectory(atPath: "\(deviceClasses)/\(path)")) ?? []).sorted()
-        }
+        func names(_ path: String) -> [String] { DurableFolder.sortedNames(in: "\(deviceClasses)/\(path)") }
         func number(_ path: String) -> Int {
             let text = ProcFile.read("\(deviceClasses)/\(path)") { String(decoding: $0, as: UTF8.self) }
             return text.flatMap { Int($0.prefix(while: \.isNumber)) } ?? 0
@@ -84,9 +82,7 @@ package struct Transport: Codable, Equatable, Sendable {
     /// byte 40, and its own at 84.
     private static var selectedLayer: String? {
         guard let component = dlsym(nil, "mca_pml_base_selected_component") else { return nil }
-        let names = [40, 84].map {
-            String(decoding: UnsafeRawBufferPointer(start: component + $0, count: 32).prefix { $0 != 0 }, as: UTF8.self)
-        }
+        let names = [40, 84].map { String(field: UnsafeRawBufferPointer(start: component + $0, count: 32)) }
         return names[0] == "pml" ? names[1] : nil
     }
 }

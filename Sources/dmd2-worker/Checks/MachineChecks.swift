@@ -7,7 +7,6 @@ package import DMDForecasts
 import DMDKernels
 import DMDRuns
 package import DMDTraining
-import Foundation
 
 /// Checks the first things that `dmd2 run` needs: a usable run folder, and everything for a launch.
 package struct LaunchCheck {
@@ -32,8 +31,7 @@ package struct LaunchCheck {
         if let problem = nearest.problem {
             return Finding(.failed, name, problem, advice: "set run.folder to a folder where you can write")
         }
-        let holdsRun = FileManager.default.fileExists(atPath: folder.configuration)
-        return Finding(.ok, name, "\(folder.path) \(holdsRun ? "has this run, which will continue" : "is free")")
+        return Finding(.ok, name, "\(folder.path) \(folder.holdsRun ? "has this run, which will continue" : "is free")")
     }
 
     package var mpirun: Finding {

@@ -36,9 +36,7 @@ struct BenchmarkSubject: ParsableArguments {
     @Option(help: "Threads of each process. Default: launch.threadsPerRank, and 2 in the standard case.")
     var threads: Int?
 
-    func validate() throws {
-        if let threads, threads < 1 { throw ValidationError("--threads \(threads) is less than 1") }
-    }
+    func validate() throws { try checkCount("--threads", threads) }
 
     /// The configuration to measure. `settings` are further overrides, which take precedence. Throws a
     /// `ConfigurationError`.
@@ -57,8 +55,7 @@ struct BenchmarkSubject: ParsableArguments {
 
     /// The command line that hands these options to another process.
     var arguments: [String] {
-        var arguments = config.map { [$0] } ?? []
-        for assignment in overrides.assignments { arguments += ["--set", assignment] }
+        var arguments = (config.map { [$0] } ?? []) + overrides.arguments
         if let threads { arguments += ["--threads", "\(threads)"] }
         return arguments
     }
@@ -88,7 +85,7 @@ enum BenchmarkRanks {
     static func run(_ arguments: [String], ranks: Int, threadsPerRank: Int) async throws {
         let program = try MPIProgram("mpirun", library: MPICommunicator.libraryVersion)
         let mpirun = program.path
-        let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
+        let own = try Installation.ownPath()
         let launch = program.arguments(RankPlacement(ranksHere: ranks))
         let result = try await Subprocess.run(
             .path(FilePath(mpirun)), arguments: Arguments(launch + [own, "bench"] + arguments),
@@ -114,9 +111,7 @@ struct SampleBenchCommand: ParsableCommand {
     @Option(help: "Images per batch.")
     var batch = 4
 
-    func validate() throws {
-        if batch < 1 { throw ValidationError("--batch \(batch) is less than 1") }
-    }
+    func validate() throws { try checkCount("--batch", batch) }
 
     func run() throws {
         let configuration = try subject.configuration()
@@ -165,8 +160,8 @@ struct ModelBenchCommand: ParsableCommand {
     @OptionGroup var format: BenchmarkFormat
 
     func validate() throws {
-        if let threads, threads < 1 { throw ValidationError("--threads \(threads) is less than 1") }
-        if repeats < 1 { throw ValidationError("--repeats \(repeats) is less than 1") }
+        try checkCount("--threads", threads)
+        try checkCount("--repeats", repeats)
     }
 
     func run() throws {

@@ -54,10 +54,7 @@ struct ChooseCommand: ParsableCommand {
 
     private func choose() throws -> ChosenRun {
         let minutes = budget.minutes ?? 10
-        func holdsRun(_ layout: RunFolderLayout) -> Bool {
-            FileManager.default.fileExists(atPath: layout.configuration)
-        }
-        if holdsRun(RunFolderLayout(source)) {
+        if RunFolderLayout(source).holdsRun {
             guard forRun, !fresh else {
                 throw CommandFailure(.usage, "\(source) is a run; to choose again, name its data")
             }
@@ -66,13 +63,13 @@ struct ChooseCommand: ParsableCommand {
         // The other keys may be those of an earlier release, which only its run can read.
         let naming = overrides.assignments.filter { $0.hasPrefix("run.") }
         let layout = RunFolderLayout(try Tuning.draft(source: source, overrides: naming).run.folder)
-        if forRun, !fresh || BatchJob()?.hasBegun(layout) == true, holdsRun(layout) {
+        if forRun, !fresh || BatchJob()?.hasBegun(layout) == true, layout.holdsRun {
             // The run refuses other data.
             return try continuation(of: layout, minutes: minutes, overrides: ["data.source=\(source.yaml)"])
         }
         if forRun { try OwnedRunFolder.checkIsFree(layout, fresh: fresh) }
         if StandardError.isTerminal {
-            StandardError.write(line: "timing the networks; a large one takes minutes", from: "dmd2")
+            StandardError.write(line: "timing the networks; a large one takes minutes")
         }
         let tuning = try Tuning(
             source: source, minutes: minutes, calls: budget.calls ?? 1, overrides: overrides.assignments)

@@ -45,9 +45,7 @@ struct DataDrawCommand: ParsableCommand {
             throw ValidationError("--output \(output) does not end in .npz, .h5 or .nc")
         }
         guard minutes > 0, minutes <= 1e6 else { throw ValidationError("--minutes \(minutes) is outside 0 to 1000000") }
-        if let examples, !(1...1_000_000).contains(examples) {
-            throw ValidationError("--examples \(examples) is outside 1 to 1000000")
-        }
+        try checkCount("--examples", examples, most: 1_000_000)
     }
 
     func run() throws {
@@ -72,8 +70,7 @@ struct DataDrawCommand: ParsableCommand {
             StandardError.write(
                 line:
                     "without real data no samplers can be compared, so the teacher has drawn with \(draft.teacher.sampler.rawValue); "
-                    + "if it needs another, set teacher.sampler",
-                from: "dmd2")
+                    + "if it needs another, set teacher.sampler")
         }
         print(
             "\(output): \(NumberText.count(count)) samples, \(counted(data.sampler.networkCalls, "network call")) each")

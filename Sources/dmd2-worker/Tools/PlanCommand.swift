@@ -48,10 +48,8 @@ struct PlanCommand: ParsableCommand {
     var rates: String?
 
     func validate() throws {
-        if let ranksPerNode, !(1...1_000_000).contains(ranksPerNode) {
-            throw ValidationError("--ranks-per-node \(ranksPerNode) is outside 1 to 1000000")
-        }
-        if let cores, cores < 1 { throw ValidationError("--cores \(cores) is less than 1") }
+        try checkCount("--ranks-per-node", ranksPerNode, most: 1_000_000)
+        try checkCount("--cores", cores)
         if rates != nil, cluster.tflops != nil {
             throw ValidationError("--rates and --tflops describe the same; name one")
         }

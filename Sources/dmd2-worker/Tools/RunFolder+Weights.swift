@@ -14,7 +14,7 @@ extension RunFolder {
     ///
     /// Throws: a `CommandFailure` if the folder is not that of a run.
     func configuration() throws -> RunConfiguration {
-        guard FileManager.default.fileExists(atPath: layout.configuration) else {
+        guard layout.holdsRun else {
             if DurableFolder.isFile(layout.journal) { throw StudentParts(layout).failure(of: layout.configuration) }
             throw CommandFailure(
                 .inputMissing,
@@ -51,7 +51,7 @@ extension RunFolder {
             "the \(role) copies training examples: \(Int((100 * share.doubleValue).rounded()))% of its samples lie next to one"
     }
 
-    func warn(_ text: String) { StandardError.write(line: "warning: " + text, from: "dmd2") }
+    func warn(_ text: String) { StandardError.write(line: "warning: " + text) }
 
     /// The checkpoint with a network: the newest intact one, or that of a step. It warns if the newest is not the end of the training.
     ///

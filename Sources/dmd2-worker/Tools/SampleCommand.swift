@@ -145,9 +145,7 @@ struct SampleCommand: ParsableCommand {
                 "--conditions go with a student of arrays, which writes .h5 files or tables, not \(output); "
                     + "end --output in .h5 or .csv, or leave them out")
         }
-        if let images, !(1...10_000_000).contains(images) {
-            throw ValidationError("--images \(images) is outside 1 to 10000000")
-        }
+        try checkCount("--images", images, most: 10_000_000)
         if let each, !(1...10_000_000).contains(each) || images != nil {
             throw ValidationError("--each is a number from 1 to 10000000, and does not go with --examples or --images")
         }
@@ -180,8 +178,7 @@ struct SampleCommand: ParsableCommand {
                     ("the file of --prompts", prompts.file),
                     ("the file of --decoder", stableDiffusion.decoder),
                 ])
-            let files = try? FileManager.default.contentsOfDirectory(atPath: output)
-            if format == .folder, let files, !files.isEmpty {
+            if format == .folder, !DurableFolder.sortedNames(in: output).isEmpty {
                 throw CommandFailure(
                     .runFolderUnusable, "--output \(output) has files in it already; choose another name")
             }
@@ -233,7 +230,7 @@ struct SampleCommand: ParsableCommand {
             throw CommandFailure(.usage, "--labels \(label): \(folder.path) has the classes 0 to \(classes - 1)")
         }
         if labels != nil, !configuration.network.isConditional {
-            StandardError.write(line: "--labels has no effect: \(folder.path) is unconditional", from: "dmd2")
+            StandardError.write(line: "--labels has no effect: \(folder.path) is unconditional")
         }
         ThreadPool.configure(threadCount: configuration.launch.threadsOfTool)
         let output = try outputPath(of: configuration.run.name)
@@ -323,14 +320,13 @@ struct SampleCommand: ParsableCommand {
             StandardError.write(
                 line: "\(counted(count.total, "example")) for \(file.count) rows of conditions: "
                     + (count.total < file.count
-                        ? "only the first rows are used" : "the first rows are used once more than the others"),
-                from: "dmd2")
+                        ? "only the first rows are used" : "the first rows are used once more than the others"))
         }
         var display = StepsDisplay()
         let samples = try SampledArrays(
             sampler, configuration: configuration, count: count, conditions: given, seed: seed ?? configuration.run.seed
         ) { display.show("examples", step: $0, of: count.total) }
-        if let note = samples.noteOnNames(in: output) { StandardError.write(line: note, from: "dmd2") }
+        if let note = samples.noteOnNames(in: output) { StandardError.write(line: note) }
         if let doubt = samples.doubt {
             StandardError.write(line: "\(doubt); check the unit, since these examples are extrapolated")
         }

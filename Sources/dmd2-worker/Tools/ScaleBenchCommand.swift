@@ -33,10 +33,8 @@ struct ScaleBenchCommand: ParsableCommand {
     var cycles = 2
 
     func validate() throws {
-        if !CountList.range.contains(ranksPerNode) {
-            throw ValidationError("--ranks-per-node \(ranksPerNode) is outside 1 to \(CountList.range.upperBound)")
-        }
-        if cycles < 1 { throw ValidationError("--cycles \(cycles) is less than 1") }
+        try checkCount("--ranks-per-node", ranksPerNode, most: CountList.range.upperBound)
+        try checkCount("--cycles", cycles)
     }
 
     func run() throws {
@@ -146,8 +144,9 @@ struct CountList: ExpressibleByArgument {
     let counts: [Int]
 
     init?(argument: String) {
-        let numbers = argument.split(separator: ",", omittingEmptySubsequences: false).map { Int($0) }
-        counts = numbers.compactMap(\.self)
-        guard counts.count == numbers.count, counts.allSatisfy(Self.range.contains) else { return nil }
+        guard let list = NumberList<Int>(argument: argument), list.values.allSatisfy(Self.range.contains) else {
+            return nil
+        }
+        counts = list.values
     }
 }

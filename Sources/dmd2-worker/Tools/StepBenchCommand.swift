@@ -21,9 +21,7 @@ struct StepBenchCommand: AsyncParsableCommand {
         help: "Number of processes on this machine that share each batch. Default: only this one.")
     var ranks: Int?
 
-    func validate() throws {
-        if let ranks, ranks < 1 { throw ValidationError("--ranks \(ranks) is less than 1") }
-    }
+    func validate() throws { try checkCount("--ranks", ranks) }
 
     func run() async throws {
         let configuration = try cycle.configuration()
@@ -74,7 +72,7 @@ struct CycleOptions: ParsableArguments {
     var reduction: String?
 
     func validate() throws {
-        if cycles < 1 { throw ValidationError("--cycles \(cycles) is less than 1") }
+        try checkCount("--cycles", cycles)
         if warmup < 0 { throw ValidationError("--warmup \(warmup) is negative") }
     }
 

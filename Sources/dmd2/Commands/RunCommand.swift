@@ -179,8 +179,8 @@ struct RunEnding {
     /// The evaluation of a run that was stopped is that of an earlier end.
     private func files(isComplete: Bool) -> [String] {
         let layout = folder.layout
-        let samples = (try? FileManager.default.contentsOfDirectory(atPath: layout.samples)) ?? []
-        let images = samples.filter { $0.hasSuffix(".png") }.sorted().map { "\(layout.samples)/\($0)" }
+        let samples = DurableFolder.sortedNames(in: layout.samples)
+        let images = samples.filter { $0.hasSuffix(".png") }.map { "\(layout.samples)/\($0)" }
         let results = isComplete ? [layout.evaluation, layout.report, layout.realExamples] : [layout.report]
         return (results + images + [layout.journal])
             .filter(FileManager.default.fileExists(atPath:))
