@@ -72,9 +72,13 @@ extension Communicator {
     /// Returns rank `root`'s message on every rank. What the other ranks pass is ignored.
     package func broadcast(message: [UInt8], from root: Int) throws(CommunicationError) -> [UInt8] {
         var byteCount = Int64(message.count)
-        try withBytes(of: &byteCount) { (bytes) throws(CommunicationError) in try broadcast(bytes, from: root) }
+        try withUnsafeMutableBytes(of: &byteCount) { bytes throws(CommunicationError) in
+            try broadcast(bytes, from: root)
+        }
         var result = rank == root ? message : [UInt8](repeating: 0, count: Int(byteCount))
-        try withBytes(of: &result) { (bytes) throws(CommunicationError) in try broadcast(bytes, from: root) }
+        try result.withUnsafeMutableBufferPointer { bytes throws(CommunicationError) in
+            try broadcast(UnsafeMutableRawBufferPointer(bytes), from: root)
+        }
         return result
     }
 
@@ -175,28 +179,6 @@ package final class SelfCommunicator: Communicator {
 
     /// Ends the process with exit status `code`.
     package func abort(code: Int32) -> Never { endRank(code) }
-}
-
-// The standard library's accessors of raw bytes are declared `rethrows`, which loses the error's type.
-
-/// Calls `body` with the bytes of `value`.
-func withBytes<Value: BitwiseCopyable>(
-    of value: inout Value, _ body: (UnsafeMutableRawBufferPointer) throws(CommunicationError) -> Void
-) throws(CommunicationError) {
-    let outcome = withUnsafeMutableBytes(of: &value) { bytes in
-        Result { () throws(CommunicationError) in try body(bytes) }
-    }
-    try outcome.get()
-}
-
-/// Calls `body` with the elements of `array` as bytes.
-func withBytes(
-    of array: inout [UInt8], _ body: (UnsafeMutableRawBufferPointer) throws(CommunicationError) -> Void
-) throws(CommunicationError) {
-    let outcome = array.withUnsafeMutableBytes { bytes in
-        Result { () throws(CommunicationError) in try body(bytes) }
-    }
-    try outcome.get()
 }
 
 /// Ends the process. `exit` would first free what the threads that write and hash a checkpoint still use.

@@ -112,12 +112,9 @@ extension CompiledProgram {
             return results.map { DeviceArray($0, on: device, nil) }
         }
         var pointers = [UnsafeMutableRawPointer?](repeating: nil, count: results.count)
-        let outcome = arguments.map(\.pointer).withUnsafeBufferPointer { arguments in
-            pointers.withUnsafeMutableBufferPointer { results in
-                Result { () throws(DeviceError) in try run(arguments, results) }
-            }
+        try arguments.map(\.pointer).withUnsafeBufferPointer { arguments throws(DeviceError) in
+            try pointers.withUnsafeMutableBufferPointer { results throws(DeviceError) in try run(arguments, results) }
         }
-        try outcome.get()
         return zip(results, pointers).map { DeviceArray($0, on: device, $1) }
     }
 
@@ -128,20 +125,17 @@ extension CompiledProgram {
         var options = pjrt_execute_options()
         options.byte_count = MemoryLayout<pjrt_execute_options>.size
         // A list for each device, and there is one.
-        let outcome = withUnsafePointer(to: options) { options in
-            withUnsafePointer(to: arguments.baseAddress) { argumentLists in
-                withUnsafePointer(to: results.baseAddress) { resultLists in
-                    Result { () throws(DeviceError) in
-                        var call = pjrt_execute()
-                        (call.program, call.options, call.device_count) = (pointer, options, 1)
-                        (call.arguments, call.argument_count) = (argumentLists, arguments.count)
-                        call.results = resultLists
-                        try device.plugin.call(pjrt_function_execute, &call, .run, device.name)
-                    }
+        try withUnsafePointer(to: options) { options throws(DeviceError) in
+            try withUnsafePointer(to: arguments.baseAddress) { argumentLists throws(DeviceError) in
+                try withUnsafePointer(to: results.baseAddress) { resultLists throws(DeviceError) in
+                    var call = pjrt_execute()
+                    (call.program, call.options, call.device_count) = (pointer, options, 1)
+                    (call.arguments, call.argument_count) = (argumentLists, arguments.count)
+                    call.results = resultLists
+                    try device.plugin.call(pjrt_function_execute, &call, .run, device.name)
                 }
             }
         }
-        try outcome.get()
     }
 }
 
@@ -158,7 +152,7 @@ extension Device {
         }
         var arguments = pjrt_compile()
         arguments.client = client
-        try plugin.withSource(module, plugin.compileOptions(isAutotuned: true)) { source, options throws(DeviceError) in
+        try plugin.withSource(module, isAutotuned: true) { source, options throws(DeviceError) in
             (arguments.source, arguments.options, arguments.option_byte_count) = (
                 source, options.baseAddress, options.count
             )
@@ -168,7 +162,7 @@ extension Device {
     }
 
     /// Says which programs this device can load: those of the same build of the plugin for the same kind of device.
-    private var programOrigin: String {
+    fileprivate var programOrigin: String {
         var status = stat()
         stat(plugin.path, &status)
         return "\(name), PJRT \(plugin.version), plugin of \(status.st_size) bytes"
@@ -184,28 +178,23 @@ extension Device {
             throw .otherDevice(name: programOrigin, saved: String(decoding: origin.prefix(100), as: UTF8.self))
         }
         var arguments = pjrt_load()
-        let outcome = saved.dropFirst(origin.count + 1).withUnsafeBytes { bytes in
-            Result { () throws(DeviceError) in
-                arguments.client = client
-                (arguments.bytes, arguments.byte_length) = (bytes.baseAddress, bytes.count)
-                try plugin.call(pjrt_function_load, &arguments, .load, name)
-            }
+        try saved.dropFirst(origin.count + 1).withUnsafeBufferPointer { bytes throws(DeviceError) in
+            arguments.client = client
+            (arguments.bytes, arguments.byte_length) = (UnsafeRawBufferPointer(bytes).baseAddress, bytes.count)
+            try plugin.call(pjrt_function_load, &arguments, .load, name)
         }
-        try outcome.get()
         return try CompiledProgram(self, arguments.program, .load)
-    }
-
-    fileprivate func saved(_ executable: UnsafeMutableRawPointer?) throws(DeviceError) -> [UInt8] {
-        var arguments = pjrt_serialize()
-        arguments.executable = executable
-        try plugin.call(pjrt_function_serialize, &arguments, .save, name)
-        defer { arguments.destroy_owner?(arguments.owner) }
-        return Array((programOrigin + "\n").utf8)
-            + UnsafeRawBufferPointer(start: arguments.bytes, count: arguments.byte_length)
     }
 }
 
 extension CompiledProgram {
     /// The program for ``Device/load(_:)``.
-    package func saved() throws(DeviceError) -> [UInt8] { try device.saved(executable) }
+    package func saved() throws(DeviceError) -> [UInt8] {
+        var arguments = pjrt_serialize()
+        arguments.executable = executable
+        try device.plugin.call(pjrt_function_serialize, &arguments, .save, device.name)
+        defer { arguments.destroy_owner?(arguments.owner) }
+        return Array((device.programOrigin + "\n").utf8)
+            + UnsafeRawBufferPointer(start: arguments.bytes, count: arguments.byte_length)
+    }
 }

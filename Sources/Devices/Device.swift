@@ -65,28 +65,24 @@ package final class Device: @unchecked Sendable {
         _ plugin: Plugin, _ gpu: Int?, _ memoryShare: Double?
     ) throws(DeviceError) -> UnsafeMutableRawPointer {
         let visible = gpu.map { [Int64($0)] } ?? []
-        let client = visible.withUnsafeBufferPointer { visible in
-            Result { () throws(DeviceError) in
-                var options: [pjrt_option] = []
-                if gpu != nil { options.append(pjrt_option("visible_devices", visible)) }
-                if let memoryShare { options.append(pjrt_option("memory_fraction", Float(memoryShare))) }
-                return try makeClient(plugin, options)
-            }
+        return try visible.withUnsafeBufferPointer { visible throws(DeviceError) in
+            var options: [pjrt_option] = []
+            if gpu != nil { options.append(pjrt_option("visible_devices", visible)) }
+            if let memoryShare { options.append(pjrt_option("memory_fraction", Float(memoryShare))) }
+            return try makeClient(plugin, options)
         }
-        return try client.get()
     }
 
     private static func makeClient(
         _ plugin: Plugin, _ options: [pjrt_option]
     ) throws(DeviceError) -> UnsafeMutableRawPointer {
         var arguments = pjrt_create_client()
-        let result = options.withUnsafeBufferPointer { options in
-            Result { () throws(DeviceError) in
+        do throws(DeviceError) {
+            try options.withUnsafeBufferPointer { options throws(DeviceError) in
                 (arguments.options, arguments.option_count) = (options.baseAddress, options.count)
                 try plugin.call(pjrt_function_create_client, &arguments, .start, plugin.path)
             }
-        }
-        do throws(DeviceError) { try result.get() } catch {
+        } catch {
             // XLA's plugins ignore an option that they do not know, or name it in their error.
             let known = options.filter { !$0.isNamed(in: "\(error)") }
             guard known.count < options.count else { throw error }
@@ -141,25 +137,21 @@ extension Device {
         precondition(elements.count == type.byteCount, "Device.array: \(elements.count) bytes for \(type)")
         if dryMemory != nil { return DeviceArray(type, on: self, nil) }
         var arguments = pjrt_upload()
-        let result = type.shape.map(Int64.init).withUnsafeBufferPointer { shape in
-            Result { () throws(DeviceError) in
-                (arguments.client, arguments.device) = (client, device)
-                (arguments.elements, arguments.element_type) = (elements.baseAddress, type.element.code)
-                (arguments.shape, arguments.axis_count) = (shape.baseAddress, shape.count)
-                try plugin.call(pjrt_function_upload, &arguments, .upload, name)
-            }
+        try type.shape.map(Int64.init).withUnsafeBufferPointer { shape throws(DeviceError) in
+            (arguments.client, arguments.device) = (client, device)
+            (arguments.elements, arguments.element_type) = (elements.baseAddress, type.element.code)
+            (arguments.shape, arguments.axis_count) = (shape.baseAddress, shape.count)
+            try plugin.call(pjrt_function_upload, &arguments, .upload, name)
         }
-        try result.get()
         plugin.destroy(arguments.read, pjrt_function_destroy_event)
         return DeviceArray(type, on: self, arguments.array)
     }
 
     /// Copies numbers to the device, as float32.
     package func array(_ shape: [Int], _ values: [Float]) throws(DeviceError) -> DeviceArray {
-        let result = values.withUnsafeBytes { elements in
-            Result { () throws(DeviceError) in try array(ArrayType(shape), elements) }
+        try values.withUnsafeBufferPointer { elements throws(DeviceError) in
+            try array(ArrayType(shape), UnsafeRawBufferPointer(elements))
         }
-        return try result.get()
     }
 
     /// Copies arrays to the host, and waits for all of them. This is faster than one after the other. A dry device leaves the targets
@@ -220,10 +212,9 @@ package final class DeviceArray: @unchecked Sendable {  // as Device
     package func floats() throws(DeviceError) -> [Float] {
         precondition(type.element == .float32, "DeviceArray.floats: \(type)")
         var values = [Float](repeating: 0, count: type.count)
-        let result = values.withUnsafeMutableBytes { target in
-            Result { () throws(DeviceError) in try copy(into: target) }
+        try values.withUnsafeMutableBufferPointer { target throws(DeviceError) in
+            try copy(into: UnsafeMutableRawBufferPointer(target))
         }
-        try result.get()
         return values
     }
 }

@@ -39,13 +39,10 @@ final class AbsentGPU: @unchecked Sendable {
         var arguments = pjrt_create_topology()
         // One GPU of one process on one machine.
         let options = [pjrt_option("target_config", model.configuration), pjrt_option("topology", "1x1x1")]
-        let result = options.withUnsafeBufferPointer { options in
-            Result { () throws(DeviceError) in
-                (arguments.options, arguments.option_count) = (options.baseAddress, options.count)
-                try plugin.call(pjrt_function_create_topology, &arguments, .describe, plugin.path)
-            }
+        try options.withUnsafeBufferPointer { options throws(DeviceError) in
+            (arguments.options, arguments.option_count) = (options.baseAddress, options.count)
+            try plugin.call(pjrt_function_create_topology, &arguments, .describe, plugin.path)
         }
-        try result.get()
         (name, self.plugin, topology) = (model.name, plugin, arguments.topology)
     }
 
@@ -55,8 +52,7 @@ final class AbsentGPU: @unchecked Sendable {
     func compile(_ module: String) throws(DeviceError) -> UnsafeMutableRawPointer? {
         var arguments = pjrt_compile_for_topology()
         arguments.topology = UnsafeRawPointer(topology)
-        try plugin.withSource(module, plugin.compileOptions(isAutotuned: false)) {
-            source, options throws(DeviceError) in
+        try plugin.withSource(module, isAutotuned: false) { source, options throws(DeviceError) in
             (arguments.source, arguments.options, arguments.option_byte_count) = (
                 source, options.baseAddress, options.count
             )

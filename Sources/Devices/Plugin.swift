@@ -25,15 +25,12 @@ struct Plugin: @unchecked Sendable {
     private static let loaded = Mutex<[String: Plugin]>([:])
 
     static func load(_ path: String) throws(DeviceError) -> Plugin {
-        let result = loaded.withLock { loaded in
-            Result { () throws(DeviceError) in
-                if let plugin = loaded[path] { return plugin }
-                let plugin = try Plugin(path)
-                loaded[path] = plugin
-                return plugin
-            }
+        try loaded.withLock { loaded throws(DeviceError) in
+            if let plugin = loaded[path] { return plugin }
+            let plugin = try Plugin(path)
+            loaded[path] = plugin
+            return plugin
         }
-        return try result.get()
     }
 
     private init(_ path: String) throws(DeviceError) {
@@ -101,11 +98,7 @@ struct Plugin: @unchecked Sendable {
         var arguments = pjrt_object()
         arguments.object = object
         // An error here could only say that the call itself is wrong.
-        destroyError(call(function, &arguments))
-    }
-
-    private func destroyError(_ error: UnsafeMutableRawPointer?) {
-        if let error { destroy(error, pjrt_function_destroy_error) }
+        destroy(call(function, &arguments), pjrt_function_destroy_error)
     }
 
     /// Waits for an event, and frees it.
@@ -154,16 +147,16 @@ extension pjrt_option {
 // MARK: - Compiling
 
 extension Plugin {
-    /// Calls `body` with a module and options in the form in which PJRT takes them.
+    /// Calls `body` with a module and the options for compiling it, in the form in which PJRT takes them.
     func withSource(
-        _ module: String, _ options: [UInt8],
+        _ module: String, isAutotuned: Bool,
         _ body: (UnsafePointer<pjrt_source>, UnsafeRawBufferPointer) throws(DeviceError) -> Void
     ) throws(DeviceError) {
         var module = module
         let outcome = module.withUTF8 { code in
             code.withMemoryRebound(to: CChar.self) { code in
                 "mlir".withCString { format in
-                    options.withUnsafeBytes { options in
+                    compileOptions(isAutotuned: isAutotuned).withUnsafeBytes { options in
                         var source = pjrt_source()
                         source.byte_count = MemoryLayout<pjrt_source>.size
                         (source.code, source.code_length) = (code.baseAddress, code.count)
@@ -181,7 +174,7 @@ extension Plugin {
     /// XLA's `CompileOptionsProto` in the wire format of protocol buffers.
     ///
     /// `isAutotuned`: a GPU tries variants of a program and takes the fastest.
-    func compileOptions(isAutotuned: Bool) -> [UInt8] {
+    private func compileOptions(isAutotuned: Bool) -> [UInt8] {
         /// A field with a length: its number, its length in groups of 7 bits, and its bytes.
         func field(_ number: UInt8, _ bytes: [UInt8]) -> [UInt8] {
             precondition(bytes.count < 1 << 14, "compileOptions: a field of \(bytes.count) bytes")

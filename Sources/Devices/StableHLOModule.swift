@@ -177,11 +177,7 @@ extension StableHLOModule {
     }
 
     /// A number that is equal for equal computations within this process.
-    package var fingerprint: Int {
-        var hasher = Hasher()
-        for operation in operations { hasher.combine(operation) }
-        return hasher.finalize()
-    }
+    package var fingerprint: Int { operations.hashValue }
 
     /// How many values there are. Values that come later have no place before this one.
     package var valueCount: Int { operations.count }
