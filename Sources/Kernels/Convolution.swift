@@ -337,9 +337,7 @@ private struct TransposedPass {
 
     /// Nil for other convolutions.
     init?(_ shape: ConvolutionShape, _ type: ElementType) {
-        guard (shape.kernel, shape.stride, shape.padding, shape.endPadding) == (1, 1, 0, 0),
-            min(shape.inputChannels, shape.outputChannels) >= Self.fewestChannels
-        else { return nil }
+        guard shape.isProduct, min(shape.inputChannels, shape.outputChannels) >= Self.fewestChannels else { return nil }
         let transposed = ConvolutionShape(
             samples: shape.samples, height: shape.height, width: shape.width, inputChannels: shape.outputChannels,
             outputChannels: shape.inputChannels, kernel: 1, stride: 1, padding: 0)

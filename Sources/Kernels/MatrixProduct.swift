@@ -168,17 +168,14 @@ final class TileProduct: Sendable {
         var adds = false
     }
 
-    private struct Cache: ~Copyable {
-        var plans: [Shape: TileProduct] = [:]
-    }
-    private static let cache = Mutex(Cache())
+    private static let cache = Mutex<[Shape: TileProduct]>([:])
 
     /// The product of this shape, made at the first call.
     static func plan(_ shape: Shape) -> TileProduct {
         cache.withLock { cache in
-            if let plan = cache.plans[shape] { return plan }
+            if let plan = cache[shape] { return plan }
             let plan = TileProduct(shape)
-            cache.plans[shape] = plan
+            cache[shape] = plan
             return plan
         }
     }

@@ -32,20 +32,17 @@ package struct PackedLayout: Hashable, Sendable {
         (kind, self.byteCount) = (.estimated(direction), byteCount)
     }
 
-    private struct Table: ~Copyable {
-        var layouts: [dnnl_memory_desc_t] = []
-    }
-    private static let table = Mutex(Table())
+    private static let table = Mutex<[dnnl_memory_desc_t]>([])
 
     init(_ layout: dnnl_memory_desc_t) {
         var layout = layout
         byteCount = dnnl_memory_desc_get_size(&layout)
         kind = Self.table.withLock { table in
-            for index in table.layouts.indices where dnnl_memory_desc_equal(&table.layouts[index], &layout) != 0 {
+            for index in table.indices where dnnl_memory_desc_equal(&table[index], &layout) != 0 {
                 return .numbered(index)
             }
-            table.layouts.append(layout)
-            return .numbered(table.layouts.count - 1)
+            table.append(layout)
+            return .numbered(table.count - 1)
         }
     }
 }

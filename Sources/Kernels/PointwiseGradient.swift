@@ -12,12 +12,9 @@ struct PointwiseGradient {
 
     /// Nil for other convolutions, and for channels that are not multiples of 16.
     init?(_ shape: ConvolutionShape) {
-        guard shape.kernel == 1, shape.stride == 1, shape.padding == 0, shape.endPadding == 0,
-            shape.inputChannels.isMultiple(of: 16), shape.outputChannels.isMultiple(of: 16)
+        guard shape.isProduct, shape.inputChannels.isMultiple(of: 16), shape.outputChannels.isMultiple(of: 16)
         else { return nil }
-        (pixels, inputs, outputs) = (
-            shape.samples * shape.height * shape.width, shape.inputChannels, shape.outputChannels
-        )
+        (pixels, inputs, outputs) = (shape.pixels, shape.inputChannels, shape.outputChannels)
     }
 
     func add(

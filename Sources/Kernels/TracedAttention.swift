@@ -105,10 +105,7 @@ extension Attention {
         let count = (queries + tile - 1) / tile
         /// Zeros in place of missing queries add nothing to the sums.
         func padded(_ value: Value) -> Value {
-            let none = value.shape.map { _ in 0 }
-            var high = none
-            high[2] = count * tile - queries
-            return high[2] == 0 ? value : value.pad(low: none, high: high, interior: none)
+            count * tile == queries ? value : value.padded(2, low: 0, high: count * tile - queries)
         }
         let inputs = inputs.map(padded)
         let start = rows.map { padded(module.constant(0, $0)) } + sums.map { module.constant(0, $0) }

@@ -23,8 +23,8 @@ extension ConvolutionShape {
     }
 
     /// A kernel of one pixel is a matrix for the channels of each pixel. As a product, it is faster than as a convolution.
-    private var isProduct: Bool { kernel == 1 && stride == 1 && padding == 0 && endPadding == 0 }
-    private var pixels: Int { samples * height * width }
+    var isProduct: Bool { kernel == 1 && stride == 1 && padding == 0 && endPadding == 0 }
+    var pixels: Int { samples * height * width }
 
     /// The result is float32, but has been rounded to the type of the image. If a convolution of bfloat16 had a float32 result,
     /// XLA would convert its operands too, and a GPU would take twice as long.
