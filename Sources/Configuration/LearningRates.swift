@@ -27,7 +27,7 @@ extension DistillationConfiguration {
 
     private func learningRateSchedule(peak: Double) -> LearningRateSchedule {
         LearningRateSchedule(
-            peak: Float(peak * learningRateFactor), warmupUpdates: warmupUpdates, totalUpdates: studentUpdates,
+            peak: Float(peak), warmupUpdates: warmupUpdates, totalUpdates: studentUpdates,
             decayFraction: Float(decayFraction))
     }
 }

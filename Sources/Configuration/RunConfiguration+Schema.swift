@@ -405,15 +405,11 @@ extension RunConfiguration: ConfigurationFile {
         ConfigurationKey(
             "distil.studentLearningRate", \.distil.studentLearningRate, .positive,
             "learning rate of the student; auto = 4e-4 for one sampling step, 2e-4 for several",
-            following: { $0.distil.callDependentSettings.studentLearningRate }, followsByDefault: true),
+            binding: .never, following: { $0.distil.callDependentSettings.studentLearningRate }, followsByDefault: true),
         ConfigurationKey(
             "distil.criticLearningRate", \.distil.criticLearningRate, .positive,
             "learning rate of critic and discriminator; auto = 8e-4 for one sampling step, 4e-4 for several",
-            following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
-        ConfigurationKey(
-            "distil.learningRateFactor", \.distil.learningRateFactor, .positive,
-            "multiplies the learning rates of student and critic, and may change when a run continues",
-            binding: .never),
+            binding: .never, following: { $0.distil.callDependentSettings.criticLearningRate }, followsByDefault: true),
         ConfigurationKey("distil.beta1", \.distil.beta1, .belowOne, "AdamW beta1, and Muon's momentum"),
         ConfigurationKey("distil.beta2", \.distil.beta2, .belowOne, "AdamW beta2"),
         ConfigurationKey(

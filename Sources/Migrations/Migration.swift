@@ -73,6 +73,7 @@ extension Migration {
         "distil.emaFurtherDecays": "name one decay in evaluate.student",
         "distil.criticDecayFraction": "the critic follows distil.decayFraction",
         "imitate.checkpointEverySteps": "the imitation follows distil.checkpointEverySteps",
+        "distil.learningRateFactor": "change distil.studentLearningRate and distil.criticLearningRate themselves",
         "distil.seed": "use run.seed, and teacher.weights to keep the teacher",
     ].merging(
         ([
@@ -94,6 +95,11 @@ extension Migration {
         if share > 0 { (values["distil.ganWeight"], values["distil.ganShare"]) = ("auto", String(share)) }
         if ramps("teacher") { values["teacher.emaHalfLifeImages"] = "0" }
         if ramps("distil") { values["distil.emaDecay"] = "1" }
+        if let factor = given["distil.learningRateFactor"].flatMap(Double.init), factor != 1 {
+            for key in ["distil.studentLearningRate", "distil.criticLearningRate"] {
+                values[key] = given[key].flatMap(Double.init).map { String($0 * factor) }
+            }
+        }
         return values
     }
 

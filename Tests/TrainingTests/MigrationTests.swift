@@ -97,6 +97,8 @@ struct MigrationTests {
         #expect(masked.discriminator == .critic && masked.ganShare == 0.3)
         #expect(try distil("recipe: short, observableShare: 0").ganShare == 1)
         #expect(showers.emaDecay == 1 && masked.emaDecay == 0.9)
+        let slowed = try distil("learningRateFactor: 0.5, studentLearningRate: 0.0004, criticLearningRate: 0.002")
+        #expect(slowed.studentLearningRate == 2e-4 && slowed.criticLearningRate == 1e-3)
     }
 
     @Test("The description of a network is read with its former names, and written with today's")

@@ -119,8 +119,6 @@ package struct DistillationConfiguration: Sendable, Equatable {
     // AdamW; the critic's rate is also that of its head.
     package var studentLearningRate = 4e-4
     package var criticLearningRate = 8e-4
-    /// Multiplies both. Unlike them, it may change when a run continues.
-    package var learningRateFactor = 1.0
     package var beta1 = 0.0
     package var beta2 = 0.999
 
