@@ -333,6 +333,16 @@ struct TableCodingTests {
         #expect(shares[0][0] > 0.57 && abs(shares[1][0] - 0.5) < 0.025 && shares[1][1] > 0.57, "\(shares)")
     }
 
+    @Test(
+        "No bin of the balancing trees singles out a few rows, also beside many equal values",
+        arguments: [0, 99, 100, 101, 950])
+    func bins(before ties: Int) {
+        let values = (0..<3000).map { Float((ties..<ties + 900).contains($0) ? ties : $0) / 1000 }
+        let borders = RowChooser.binBorders(of: values)
+        let sizes = Dictionary(grouping: values) { x in borders.count { x >= $0 } }.values.map(\.count)
+        #expect(borders == borders.sorted() && sizes.count >= 20 && sizes.allSatisfy { $0 >= 100 }, "\(sizes)")
+    }
+
     @Test("Even an untrained student keeps the relations, in the library and as a C file", arguments: [false, true])
     func libraryAndC(chooses: Bool) throws {
         let (rides, folder) = (Rides(), try TemporaryFolder())

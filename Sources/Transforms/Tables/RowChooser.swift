@@ -117,28 +117,22 @@ package struct RowChooser: Sendable, Equatable, Codable {
     /// steps: the rows that a bin lacks, over the sum of w (1 - w), where w is the chance of a candidate in it.
     package func balanced(real: Tensor, drawn: [Tensor]) -> Self {
         let (rowCount, leafCount) = (real.shape[0], TreeNode.count / 2)
-        let binCount = min(leafCount, rowCount / Self.fewestRowsInBin)
         func column(_ quantity: Int, of rows: Tensor) -> [Float] {
             stride(from: quantity, to: rows.count, by: rows.shape[1]).map { rows.buffer[$0] }
         }
-        var trees = (0..<quantityCount).map { quantity in
-            let sorted = column(quantity, of: real).sorted()
+        let borders = (0..<quantityCount).map { Self.binBorders(of: column($0, of: real)) }
+        var trees = borders.enumerated().map { quantity, own in
             var tree = [TreeNode](repeating: TreeNode(), count: TreeNode.count)
             // Read from left to right, the inner nodes are the borders between the leaves.
-            for border in 1..<leafCount {
-                let place = (leafCount + border) >> (border.trailingZeroBitCount + 1)
-                tree[place].feature = Int32(quantity)
-                tree[place].value = sorted[max(1, border * binCount / leafCount) * rowCount / binCount]
+            for (number, border) in zip(1..., own) {
+                let place = (leafCount + number) >> (number.trailingZeroBitCount + 1)
+                (tree[place].feature, tree[place].value) = (Int32(quantity), border)
             }
             return tree
         }
-        let leaves = trees.enumerated().map { quantity, tree in
+        let leaves = borders.enumerated().map { quantity, own in
             ([real] + drawn).map { rows in
-                column(quantity, of: rows).map { x in
-                    (0..<TreeNode.depth).reduce(1) { place, _ in
-                        2 * place + (x + Self.slack >= tree[place].value ? 1 : 0)
-                    }
-                }
+                column(quantity, of: rows).map { x in leafCount + own.count { x + Self.slack >= $0 } }
             }
         }
         var odds = drawn.map { logits($0).map { exp(Double($0)) } }
@@ -162,6 +156,20 @@ package struct RowChooser: Sendable, Equatable, Codable {
         return with(nodes.numbers + trees.joined())
     }
 
+    /// The rising borders between a tree's leaves. Each bin has `fewestRowsInBin` of the values at least, and ties stay together.
+    /// Borders that are left over lie beyond all values.
+    package static func binBorders(of values: [Float]) -> [Float] {
+        let (sorted, borderCount) = (values.sorted(), TreeNode.count / 2 - 1)
+        let step = max(fewestRowsInBin, sorted.count / (borderCount + 1))
+        var (borders, start) = ([Float](), 0)
+        for place in sorted.indices.dropLast(step - 1)
+        where place - start >= step && sorted[start + step - 1] + slack < sorted[place] {
+            borders.append(sorted[place])
+            start = place
+        }
+        return Array((borders + repeatElement(Float(largest) + 1, count: borderCount)).prefix(borderCount))
+    }
+
     /// The places from which a candidate takes the numbers of a noise.
     private func order(of candidate: Int, width: Int) -> [Int] {
         (0..<width).map { ($0 + candidate * max(1, width / candidates)) % width }
@@ -183,16 +191,16 @@ package struct RowChooser: Sendable, Equatable, Codable {
             let (chosen, width) = (Tensor(uninitialized: start.shape), start.shape.countPerSample)
             var highest = [Float](repeating: -.infinity, count: condition.count)
             for candidate in 0..<candidates {
-                func own(_ call: Int) -> Tensor {
+                let rows = generate(condition) { call in
                     let given = noises[call] ?? noise(call)
                     noises[call] = given
                     return reordered(given, for: candidate)
                 }
-                let (rows, first) = (generate(condition, own), own(0).elements)
+                let first = order(of: candidate, width: width)[0]
                 // The caller refuses them.
                 guard rows.buffer.allSatisfy(\.isFinite) else { return rows }
                 for (row, logit) in logits(features(of: quantities(rows.elements), condition)).enumerated() {
-                    let digits = abs(first[row * width]) * Self.digitScale
+                    let digits = abs(start.buffer[row * width + first]) * Self.digitScale
                     let score = logit - log(-log(max(Self.leastUniform, digits - digits.rounded(.down))))
                     guard score > highest[row] else { continue }
                     highest[row] = score
