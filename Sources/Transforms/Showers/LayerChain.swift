@@ -159,11 +159,19 @@ extension LayerChain {
     /// The numbers of the layers for standard normal noise, `[layers, noiseCount]`.
     func numbers(_ noise: [Float], _ whole: Whole) -> [Float] {
         let entries = Network(knownCount: knownCount).layout.entries
-        func linear(_ layer: Int, _ x: [Float]) -> [Float] {
-            let first = entries[2 * layer].offset
-            return weights.numbers[entries[2 * layer + 1].elements].enumerated().map { row, bias in
-                x.indices.reduce(bias) { $0 + weights.numbers[first + row * x.count + $1] * x[$1] }
+        // A sum's terms wait for each other, so eight rows are summed side by side.
+        let bundles = entries.map { entry in
+            let (first, width) = (entry.offset, entry.elements.count / entry.shape[0])
+            return (0..<entry.elements.count / 8).map { place in
+                SIMD8((0..<8).lazy.map { weights.numbers[first + (place / width * 8 + $0) * width + place % width] })
             }
+        }
+        func linear(_ layer: Int, _ x: [Float]) -> [Float] {
+            let matrix = bundles[2 * layer]
+            let sums = bundles[2 * layer + 1].enumerated().map { rows, bias in
+                x.indices.reduce(bias) { $0 + matrix[rows * x.count + $1] * x[$1] }
+            }
+            return (0..<8 * sums.count).map { sums[$0 / 8][$0 % 8] }
         }
         func silu(_ x: [Float]) -> [Float] { x.map { $0 / (1 + exp(-$0)) } }
         var past = [Float](repeating: 0, count: Self.pastCount)
