@@ -127,7 +127,7 @@ extension PictureSurvey {
             }
         }
         try checkCaptions(captionless, in: tables.listed())
-        note(captionless, "no caption", of: captionless + pictures.count)
+        note(captionless, "no caption", of: captionless + fileCount)
         let unlisted = files.indices.count {
             FileExtension.isPicture(files[$0].name) && !listed.contains($0) && isDescribed(files[$0])
         }
@@ -196,7 +196,7 @@ extension PictureSurvey {
         guard !pictures.isEmpty || found.isEmpty else {
             throw .unusable(source: list.name, problem: "it must have a label for every picture, but has none for any")
         }
-        note(found.count - pictures.count, "not in \(name)", of: found.count)
+        note(found.count - fileCount, "not in \(name)", of: found.count)
     }
 
     /// Adds the pictures with a file beside them that names the class.
@@ -212,7 +212,7 @@ extension PictureSurvey {
                 source: path,
                 problem: "the files beside the pictures name no class; write a number from 0 or a word into each")
         }
-        note(found.count - pictures.count, "no class", of: found.count)
+        note(found.count - fileCount, "no class", of: found.count)
     }
 
     /// Says that the network does not learn the classes that the data have.

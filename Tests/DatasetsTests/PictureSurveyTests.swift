@@ -1,4 +1,5 @@
 import DMDDatasets
+import DMDFiles
 import Foundation
 import Testing
 
@@ -38,6 +39,10 @@ struct PictureSurveyTests {
         #expect(
             try PictureSurvey(path: folder.path).notes == ["left out 1 of 3 pictures: not in dataset.json"]
         )
+        let page = Picture(width: 1, height: 1, channels: 1, .words([1], most: 65_535))
+        try TIFFFile.write([page, page, page], to: folder.path + "/4.tif")
+        #expect(try labels(#"{"1.png": 0, "4.tif": 1}"#) == [0, 1, 1, 1])
+        #expect(try PictureSurvey(path: folder.path).notes == ["left out 2 of 4 pictures: not in dataset.json"])
         for (text, problem) in [
             ("[]", "no list of labels"), ("{}", "no list of labels"), (#"{"labels": []}"#, "every picture"),
             (#"{"labels": [["1.png", [1, 0]]]}"#, "the label of 1.png is no whole number"),
