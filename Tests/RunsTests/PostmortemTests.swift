@@ -41,6 +41,14 @@ import Testing
         ]
     }
 
+    @Test(
+        "The first cause is not among its consequences", arguments: ["rank 0: no answer", "rank 0 on node7: no answer"])
+    func firstCause(cause: String) throws {
+        let launches = [try launchNumber(1, ended: true, cause: cause)]
+        let story = try #require(Postmortem(of: 1, launches: launches, events: try events(), now: Date()))
+        #expect(story.collateral.isEmpty)
+    }
+
     @Test("An outage lasts from the last progress until the next launch has come as far")
     func outage() throws {
         let launches = [

@@ -68,7 +68,8 @@ package struct Postmortem: Sendable, Equatable, Encodable {
             standstills.append("\(process) for \(Int(seconds.rounded())) s")
         case .workerFailed(let rank, let reason, _):
             let words = "rank \(rank): \(reason)"
-            if words != cause { collateral.append(words) }
+            // The cause may name the rank's host too.
+            if words != cause?.replacing(/^rank (\d+) on \S+:/, with: { "rank \($0.1):" }) { collateral.append(words) }
         case .stageBegun(let stage, _, _, _, _, _): self.stage = stage
         case .launchEnded(_, _, let step): stepsCompleted = step
         default: break

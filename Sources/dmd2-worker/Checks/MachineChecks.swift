@@ -166,6 +166,6 @@ package enum DiskCheck {
 }
 
 extension LaunchConfiguration {
-    /// The ranks for which this machine must have enough. If hosts come and go, nobody knows what theirs have, so this is 1.
-    var ranksToCheckHere: Int { hostFile.isEmpty && discoveryScript.isEmpty ? ranks : 1 }
+    /// The ranks for which this machine must have enough. With other machines, nobody knows what theirs have, so this is 1.
+    var ranksToCheckHere: Int { findsHosts() ? 1 : ranks }
 }

@@ -82,14 +82,14 @@ enum BenchmarkRanks {
     /// Runs `dmd2 bench ARGUMENTS` with this number of ranks, to their end. Their output is the output of this program.
     ///
     /// - Throws: a `CommandFailure` if mpirun is missing or a rank fails.
-    static func run(_ arguments: [String], ranks: Int, threadsPerRank: Int) async throws {
-        let program = try MPIProgram("mpirun", library: MPICommunicator.libraryVersion)
+    static func run(_ arguments: [String], ranks: Int, _ settings: LaunchConfiguration) async throws {
+        let program = try MPIProgram(settings.mpirun, library: MPICommunicator.libraryVersion)
         let mpirun = program.path
         let own = try Installation.ownPath()
         let launch = program.arguments(RankPlacement(ranksHere: ranks))
         let result = try await Subprocess.run(
             .path(FilePath(mpirun)), arguments: Arguments(launch + [own, "bench"] + arguments),
-            environment: .inherit.updating(["OMP_NUM_THREADS": "\(threadsPerRank)"]), input: .none,
+            environment: .inherit.updating(["OMP_NUM_THREADS": "\(settings.threadsPerRank)"]), input: .none,
             output: .string(limit: 1 << 24), error: .currentStandardError)
         // mpirun would not say if it could not write.
         print(result.standardOutput, terminator: "")

@@ -33,9 +33,7 @@ struct StepBenchCommand: AsyncParsableCommand {
             return
         }
         _ = try cycle.microbatches(configuration, ranks: ranks)
-        try await BenchmarkRanks.run(
-            [StepRankCommand.name] + cycle.arguments, ranks: ranks,
-            threadsPerRank: configuration.launch.threadsPerRank)
+        try await BenchmarkRanks.run([StepRankCommand.name] + cycle.arguments, ranks: ranks, configuration.launch)
     }
 }
 
