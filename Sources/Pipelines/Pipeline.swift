@@ -7,7 +7,7 @@ package import DMDPublished
 /// A kind of model that draws pictures of texts, as diffusers publishes it: text encoders, a denoiser of latents, an
 /// autoencoder and a scheduler.
 ///
-/// Each kind has a folder in `Models`, and its place in ``Pipelines``. It reads the configurations of a model.
+/// Each kind has a folder in this module, and its place in ``Pipelines``. It reads the configurations of a model.
 /// ``ModelFolder`` does the rest, so no other code asks which kind a model is.
 package protocol Pipeline: Sendable {
     /// The values of `_class_name` in `model_index.json` that this kind reads.

@@ -21,7 +21,7 @@ package struct TeacherCost {
     private static let fewestUpdates = 100, usefulUpdates = 300.0
     /// If a run needs less, trying it costs nobody much.
     private static let leastRefusedSeconds = 300.0
-    /// The losses on observables compare the examples of a microbatch with each other.
+    /// A step for a single example wastes most of a core.
     private static let leastMicrobatch = 2
 
     package init(secondsPerCall: Double) { self.secondsPerCall = secondsPerCall }
