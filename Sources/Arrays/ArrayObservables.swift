@@ -39,8 +39,10 @@ struct PlainObservables: ArrayObservables {
             sizes.isEmpty ? [] : (0..<min(Self.mostChannels, width / size)).map { $0 * size..<($0 + 1) * size }
         names =
             parts.map(\.name.onOneLine)
-            + channels.indices.flatMap {
-                ["deviation in channel \($0)", "difference between neighbours in channel \($0)"]
+            + channels.indices.flatMap { channel in
+                ["deviation of the values", "difference between neighbouring values"].map {
+                    channels.count > 1 ? "\($0) in channel \(channel)" : $0
+                }
             }
         (self.channels, rowLength) = (channels, sizes.last ?? 1)
         self.parts = parts.map { ($0.places, $0.class) }

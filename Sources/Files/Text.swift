@@ -30,7 +30,7 @@ package enum NumberText {
     }
 
     /// A share or ratio with three decimals: 0.985.
-    package static func share(_ value: Double) -> String { String(format: "%.3f", value) }
+    package static func share(_ value: Double) -> String { String(format: "%.3f", abs(value) < 5e-4 ? 0 : value) }
 
     /// A duration: 8.4 s, 3 min 07 s, 2 h 05 min.
     package static func duration(seconds: Double) -> String {

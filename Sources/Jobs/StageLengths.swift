@@ -55,7 +55,7 @@ package struct StageLengths {
                 }
                 let change =
                     "\(length.key) is \(wanted) now, \(before) before: \(length.stage.rawValue) goes on after \(done), with a "
-                    + "learning rate of \(rate(configuration)) instead of \(rate(earlier)); it falls to 0 over the last "
+                    + "learning rate of \(rate(configuration)) where the earlier schedule had \(rate(earlier)); it falls to 0 over the last "
                     + "\(configuration[keyPath: length.schedule].decayUpdates)"
                 notices.append(.routine(change))
                 if length.stage == .teacher, wanted > done { outgrown = .teacher(steps: done) }

@@ -207,6 +207,17 @@ struct VerdictTests {
         #expect(verdicts.worth(.init(noun: .row)).hasSuffix("By the larger test above, it is better than the student."))
     }
 
+    @Test("A fault that the teacher has too is not blamed on the student, even if no classifier finds it")
+    func inherited() {
+        let good = Self.verdict(auc: 0.5)
+        var verdicts = Self.verdicts(student: good, teacher: [good])
+        verdicts.student = good.adding(differences: ["x is too low by 0.3 deviations", "y is too wide: 2 times"])
+        verdicts.teacher = good.adding(differences: ["x is too low by 0.2 deviations", "y is too narrow: 0.9 times"])
+        #expect(verdicts.findings.map { $0.hasSuffix("the teacher has this fault too") } == [true, false])
+        verdicts.teacher = verdicts.teacher.adding(differences: ["y is too wide: 3 times"])
+        #expect(verdicts.advice(.init(noun: .row))?.hasPrefix("The teacher is not measurably nearer") == true)
+    }
+
     @Test("The advice depends on the teacher, and a good student gets none")
     func advice() {
         func advice(_ student: Double, _ teacher: Double, _ run: RunVerdicts.Circumstances = .init(noun: .row))

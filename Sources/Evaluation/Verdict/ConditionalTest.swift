@@ -146,13 +146,16 @@ extension ReportContents.Curve {
     ) -> [Self] {
         let right = [Double](
             repeating: 1 / Double(ConditionalTest.memberCount + 1), count: ConditionalTest.memberCount + 1)
+        // Two standard errors of a share. The judge has been tested on half of the examples.
+        let chance = 2 * (right[0] * (1 - right[0]) / Double(2 * max(1, student.opinion.examples))).squareRoot()
         let unevenness = student.rankShares.map { $0.reduce(0) { $0 + $1 * $1 } }
         return names.indices.sorted { unevenness[$0] > unevenness[$1] }.prefix(6).sorted().map { place in
             let shares = [
                 ("teacher", teacher?.rankShares[place] ?? []), ("student", student.rankShares[place]), ("right", right),
             ]
             return Self(
-                title: "\(names[place]): share of the real values", subject: .calibration,
+                title: "\(names[place]): share of the real values, ±\(NumberText.share(chance)) by chance",
+                subject: .calibration,
                 horizontal: "samples below the real value, of \(ConditionalTest.memberCount)",
                 series: shares.map { ($0, $1.enumerated().map { (x: Double($0), y: $1) }) })
         }

@@ -88,6 +88,17 @@ extension RunVerdicts {
         }
     }
 
+    /// The student's differences from the data. Those that it may have inherited say so.
+    var findings: [String] {
+        student.differences.map { isInherited($0) ? $0 + "; the teacher has this fault too" : $0 }
+    }
+
+    /// True if the teacher has a finding that differs at most in its size.
+    private func isInherited(_ finding: String) -> Bool {
+        func fault(_ text: String) -> String { text.replacing(/( by \d|: ).*/, with: "") }
+        return teacher.differences.map(fault).contains(fault(finding))
+    }
+
     package func highlights(_ run: Circumstances) -> [EvaluationResult.Highlight] {
         let (own, whole) = (comparison[0], comparison[comparison.count - 1])
         let ownTeacher = "the teacher with \(counted(whole.networkCalls, "call"))"
@@ -128,7 +139,7 @@ extension RunVerdicts {
             title: "Are the samples like the data?",
             sentences: run.caveats
                 + [guidance, student.text(on: run.noun.plural), copies?.finding(on: "student")].compactMap(\.self),
-            items: student.differences, table: table,
+            items: findings, table: table,
             note:
                 "The classifiers had \(NumberText.count(examples)) real \(run.noun.plural) and as many samples, and were tested on some that "
                 + "they were not trained on. The column \"other data\" compares real \(run.noun.plural) with each other: no generator can do "
@@ -189,8 +200,10 @@ extension RunVerdicts {
         }
         let isBetter = rival.isBetter(than: own.verdict)
         if !isBetter, let blindSpot = own.verdict.blindSpot(beside: rival.verdict) {
+            let doubt =
+                rival.networkCalls <= own.networkCalls ? " Then the distillation would have gained nothing." : ""
             return
-                "With \(calls), the teacher takes \(ratio) times as long. It may be as good as the student: \(blindSpot)."
+                "With \(calls), the teacher takes \(ratio) times as long. It may be as good as the student: \(blindSpot).\(doubt)"
         }
         let fact =
             "With \(calls), the teacher is "
@@ -208,18 +221,20 @@ extension RunVerdicts {
         }
         let losesDuel =
             !run.samplesAreGiven && !teacher.isWorse(than: student) && comparison.last?.duel?.challengerIsBetter == true
-        guard losesDuel || !student.passes && student.auc > 0.55 else { return nil }
+        let inherits = !student.differences.isEmpty && student.differences.allSatisfy(isInherited)
+        guard losesDuel || inherits || !student.passes && student.auc > 0.55 else { return nil }
         if losesDuel || student.isWorse(than: teacher) {
             return
                 "The student is behind its teacher: distil for longer (more --minutes, or distil.studentUpdates), or give it more network calls."
         }
-        if student.auc > teacher.auc, let blindSpot = student.blindSpot(beside: teacher) {
+        if !inherits, student.auc > teacher.auc, let blindSpot = student.blindSpot(beside: teacher) {
             return
                 "The student may be behind its teacher: \(blindSpot). More \(run.noun.plural) in evaluate.images would tell."
         }
         if run.dataAreSamples || run.isGuided { return nil }
         if run.samplesAreGiven {
-            return "Your samples of the teacher are no nearer to the data, so a better teacher would help most."
+            return
+                "Your samples of the teacher are not measurably nearer to the data, so a better teacher would help most."
         }
         if run.teacherIsGiven,
             let better = comparison.first(where: { comparison[0].verdict.isWorse(than: $0.verdict) }),
@@ -231,18 +246,18 @@ extension RunVerdicts {
         }
         if run.teacherIsGiven {
             return
-                "The teacher is no nearer to the data, so a better teacher would help most. If it does better in your own code, begin "
+                "The teacher is not measurably nearer to the data, so a better teacher would help most. If it does better in your own code, begin "
                 + "again (--fresh) with a teacher.sampler (ancestral is DDPM's) and evaluate.teacherHeunSteps that match it, and check "
                 + "that it was trained on these data."
         }
         // A finding names a class as `kind = muon`.
         if run.hasCategories, teacher.differences.contains(where: { $0.contains(" = ") }) {
             return
-                "The teacher is no nearer to the data, and has faults in the categories. Leave out columns that follow from "
+                "The teacher is not measurably nearer to the data, and has faults in the categories. Leave out columns that follow from "
                 + "others, and name the categories that must be right in data.conditions."
         }
         return
-            "The teacher is no nearer to the data, so both need a larger network or more training: begin again (--fresh) with more "
+            "The teacher is not measurably nearer to the data, so both need a larger network or more training: begin again (--fresh) with more "
             + "--minutes or cores."
     }
 }
