@@ -203,6 +203,22 @@ struct TableCodingTests {
         #expect(try kolmogorovDistance(rides.calibratedTransform()) < 0.01)
     }
 
+    @Test("The calibration restores the share of a class that a network without doubts draws too seldom")
+    func sharpNetwork() throws {
+        let rows = (0..<4000).map { [$0 < 500 ? 1 : 0, Double($0 * 37 % 1009)] }
+        let plain = try transform(of: rows)
+        let drawn = rows.indices.flatMap { row -> [Float] in
+            let numbers = plain.encoded([row < 400 ? 1 : 0, rows[row][1]], conditions: [], number: row, sigmaData: 0.5)
+            let bias = 0.04 + 0.02 * Float(row) / 4000
+            return [numbers[0], numbers[1] + bias, numbers[2] - bias]
+        }
+        let none = rows.map { _ in [Double]() }
+        let samples = plain.calibrated(to: drawn, conditions: none, sigmaData: 0.5)
+            .decoded(rows: drawn, conditions: none, sigmaData: 0.5)
+        // The rows that change are those with the highest probability, and the search ends within a few of them.
+        #expect(samples[..<495].allSatisfy { $0[0] == 1 } && samples[505...].allSatisfy { $0[0] == 0 })
+    }
+
     private func transform(of rows: [[Double]]) throws -> ArrayTransform {
         let fields = ArrayTransform.Fields(values: rows[0].indices.map { Field(name: "column \($0)") }, conditions: [])
         return try ArrayTransform(

@@ -159,7 +159,7 @@ extension LayerChain {
     /// The numbers of the layers for standard normal noise, `[layers, noiseCount]`.
     func numbers(_ noise: [Float], _ whole: Whole) -> [Float] {
         let entries = Network(knownCount: knownCount).layout.entries
-        // A sum's terms wait for each other, so eight rows are summed side by side.
+        // A sum's terms wait for each other, so eight rows are summed side by side. `channels` and `outputCount` are multiples of 8.
         let bundles = entries.map { entry in
             let (first, width) = (entry.offset, entry.elements.count / entry.shape[0])
             return (0..<entry.elements.count / 8).map { place in

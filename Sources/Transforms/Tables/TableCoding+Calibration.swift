@@ -3,9 +3,7 @@ import Foundation
 
 // No network draws the distribution of a column exactly. Its errors there can be measured with many samples, and undone by the decoding.
 extension TableCoding {
-    /// The logarithm of the largest factor for a piece. Rows in which the network has no doubt stay as they are.
-    private static let mostLogFactor: Float = 3
-    private static let rounds = 24
+    private static let rounds = 32
     /// Fewer samples say too little about a curve.
     private static let fewestForCurve = 100
 
@@ -14,41 +12,57 @@ extension TableCoding {
 
     /// The coding with which these finite `rows` of a network have the data's distribution in each quantity.
     ///
-    /// The pieces get factors for their probabilities. The curves get the network's quantiles in place of the normal ones, which is quantile
-    /// mapping. Each row has its `conditions`.
+    /// The pieces get a ``Boost`` for their probabilities. The curves get the network's quantiles in place of the normal ones, which is
+    /// quantile mapping. Each row has its `conditions`. The coding must not be calibrated yet.
     func calibrated(to rows: [Float], conditions: [[Double]], sigmaData: Float) -> Self {
-        var (coding, factors, chosen) = (self, factors.numbers, [[Int]]())
+        var (coding, boosts, chosen) = (self, [Boost](), [[Int]]())
         for (index, places) in layout.entryPlaces.enumerated() {
             let scores = scores(
                 of: index, in: rows, places: places, earlier: chosen, conditions: conditions, sigmaData: sigmaData)
-            let curves = firstCurves[index]..<firstCurves[index] + places.count
-            let own = Self.factors(for: scores, shares: Array(shares.numbers[curves]))
-            for (curve, factor) in zip(curves, own) { factors[curve] *= factor }
-            chosen.append(Self.winners(scores, factors: own, count: conditions.count))
+            let own = Self.boosts(
+                for: scores, shares: Array(shares.numbers[firstCurves[index]...].prefix(places.count)))
+            boosts += own.isEmpty ? [Boost(strength: 0)] : own
+            chosen.append(Self.winners(scores, count: conditions.count) { own[$1].applied(to: $0) })
         }
-        var drawn = factors.map { _ in [Double]() }
+        var drawn = boosts.map { _ in [Double]() }
         forEachNumber(of: rows, pieces: chosen, sigmaData: sigmaData) { _, _, curve, z in drawn[curve].append(z) }
-        coding.factors = Packed(factors)
+        (coding.factors, coding.offsets) = (Packed(boosts.map(\.factor)), Packed(boosts.map(\.offset)))
         coding.curves = curves.following(drawn.map { $0.count < Self.fewestForCurve ? [] : $0.sorted() })
         return coding
     }
 
-    /// The factors with which the pieces win their `shares` of the rows of `scores`. Each moves by steps that halve when it turns.
-    private static func factors(for scores: [Float], shares: [Float]) -> [Float] {
+    /// Raises a piece's probability. A factor moves the rows in which the network is in doubt. A sharp network may have too few of
+    /// these, and probabilities just below 0 in all others, so an offset begins where the factor ends.
+    private struct Boost {
+        static let mostLogFactor: Float = 3
+        let factor: Float, offset: Float
+
+        init(strength: Float) {
+            (factor, offset) = (exp(min(Self.mostLogFactor, strength)), 0.02 * max(0, strength - Self.mostLogFactor))
+        }
+
+        func applied(to probability: Float) -> Float { (probability + offset) * factor }
+    }
+
+    /// Those with which the pieces come nearest to their `shares` of the rows of `scores`. Each moves by steps that halve when it turns.
+    private static func boosts(for scores: [Float], shares: [Float]) -> [Boost] {
         guard !shares.isEmpty else { return [] }
         let count = scores.count / shares.count
-        var (logarithms, steps) = (shares.map { _ in Float(0) }, shares.map { _ in Float(0) })
+        var (strengths, steps) = (shares.map { _ in Float(0) }, shares.map { _ in Float(0) })
+        var best = (error: Float.infinity, boosts: [Boost]())
         for _ in 0..<rounds {
+            let boosts = strengths.map(Boost.init)
             var lacking = shares.map { $0 * Float(count) }
-            for piece in winners(scores, factors: logarithms.map(exp), count: count) { lacking[piece] -= 1 }
+            for piece in winners(scores, count: count, { boosts[$1].applied(to: $0) }) { lacking[piece] -= 1 }
+            if case let error = lacking.reduce(0, { $0 + abs($1) }), error < best.error { best = (error, boosts) }
             for (piece, rows) in lacking.enumerated() where abs(rows) >= 1 {
                 let step = steps[piece]
                 steps[piece] =
                     step == 0 ? copysign(0.5, rows) : step * rows > 0 ? min(1.2, 0.5 / abs(step)) * step : -step / 2
-                logarithms[piece] = min(mostLogFactor, max(-mostLogFactor, logarithms[piece] + steps[piece]))
+                strengths[piece] = max(-Boost.mostLogFactor, strengths[piece] + steps[piece])
             }
         }
-        return logarithms.map(exp)
+        return best.boosts
     }
 }
 

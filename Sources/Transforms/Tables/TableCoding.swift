@@ -17,6 +17,8 @@ package struct TableCoding: Sendable, Equatable, Codable {
     let shares: Packed<Float>
     /// What a network's probability of each piece is multiplied by. They are 1 unless the coding is calibrated for a student.
     var factors: Packed<Float>
+    /// What is added to it before; nil stands for 0.
+    var offsets: Packed<Float>?
     /// Nil unless the coding belongs to a student that needs one.
     var chooser: RowChooser?
     /// Of the data.
@@ -108,7 +110,7 @@ package struct TableCoding: Sendable, Equatable, Codable {
         let counts = layout.quantities.map(\.pieces.count)
         return layout.isIntact(conditionCount: conditionCount) && layout.width == width
             && curves.fits(width: counts.reduce(0, +)) && shares.numbers.count == curves.width
-            && factors.numbers.count == curves.width && rowCount > 0
+            && [factors, offsets ?? factors].allSatisfy { $0.numbers.count == curves.width } && rowCount > 0
             && firstCurves == counts.consecutiveRanges.map(\.lowerBound) && gapMarks.count == layout.rules.columnCount
             && whitening?.fits(width: layout.numberCount) != false
             && chooser?.fits(quantityCount: counts.count) != false
@@ -152,6 +154,11 @@ package struct TableCoding: Sendable, Equatable, Codable {
         return (whitening?.whitened(numbers) ?? numbers) + entries
     }
 
+    /// The probability of each of these pieces whose entry is 0, with its offset.
+    private func baselines(_ pieces: Range<Int>) -> [Float] {
+        pieces.map { shares.numbers[$0] + (offsets?.numbers[$0] ?? 0) }
+    }
+
     /// The score of each piece of a quantity, `[rows, pieces]`. It is far below 0 for those that do not go with a row's `conditions`, or
     /// with its pieces of `earlier` quantities, which are `[quantities][rows]`.
     func scores(
@@ -159,12 +166,13 @@ package struct TableCoding: Sendable, Equatable, Codable {
     ) -> [Float] {
         let (count, width, height) = (places.count, rows.count / max(1, conditions.count), Self.height * sigmaData)
         let curves = firstCurves[index]..<firstCurves[index] + count
-        let (shares, factors) = (Array(shares.numbers[curves]), Array(factors.numbers[curves]))
+        let (baselines, factors) = (baselines(curves), Array(factors.numbers[curves]))
         var scores = [Float](repeating: 0, count: conditions.count * count)
         var all = scores.mutableSpan
         for row in conditions.indices {
             for piece in 0..<count {
-                let score = (rows[row &* width &+ places.lowerBound &+ piece] / height + shares[piece]) * factors[piece]
+                let entry = rows[row &* width &+ places.lowerBound &+ piece]
+                let score = (entry / height + baselines[piece]) * factors[piece]
                 all[row &* count &+ piece] = min(Self.largestScore, max(-Self.largestScore, score))
             }
         }
@@ -184,12 +192,13 @@ package struct TableCoding: Sendable, Equatable, Codable {
         return scores
     }
 
-    /// For each of `count` rows, the last piece whose score is the highest after the multiplication by its factor.
-    static func winners(_ scores: [Float], factors: [Float], count: Int) -> [Int] {
-        (0..<count).map { row in
+    /// For each of `count` rows, the last piece whose `adjusted` score is the highest.
+    static func winners(_ scores: [Float], count: Int, _ adjusted: (_ score: Float, _ piece: Int) -> Float) -> [Int] {
+        let pieces = scores.count / max(1, count)
+        return (0..<count).map { row in
             var (winner, highest) = (0, -Float.infinity)
-            for piece in factors.indices {
-                let score = scores[row &* factors.count &+ piece] * factors[piece]
+            for piece in 0..<pieces {
+                let score = adjusted(scores[row &* pieces &+ piece], piece)
                 (winner, highest) = (score >= highest ? piece : winner, max(highest, score))
             }
             return winner
@@ -223,7 +232,7 @@ package struct TableCoding: Sendable, Equatable, Codable {
         for (index, places) in layout.entryPlaces.enumerated() {
             let scores = scores(
                 of: index, in: rows, places: places, earlier: pieces, conditions: conditions, sigmaData: sigmaData)
-            pieces.append(Self.winners(scores, factors: places.map { _ in 1 }, count: conditions.count))
+            pieces.append(Self.winners(scores, count: conditions.count) { score, _ in score })
         }
         let count = layout.rules.quantityCount
         var values = [Double](repeating: 0, count: conditions.count * count)
@@ -256,7 +265,7 @@ package struct TableCoding: Sendable, Equatable, Codable {
                 continue
             }
             let (count, first) = (places.count, firstCurves[index])
-            let probabilities = row[places] / (Self.height * sigmaData) + Array(shares.numbers[first..<first + count])
+            let probabilities = row[places] / (Self.height * sigmaData) + baselines(first..<first + count)
             var scores = (probabilities * Array(factors.numbers[first..<first + count]))
                 .atLeast(-Self.largestScore).atMost(Self.largestScore)
             for exclusion in layout.exclusions[index] {
