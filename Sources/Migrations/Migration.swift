@@ -97,7 +97,9 @@ extension Migration {
         if ramps("distil") { values["distil.emaDecay"] = "1" }
         if let factor = given["distil.learningRateFactor"].flatMap(Double.init), factor != 1 {
             for key in ["distil.studentLearningRate", "distil.criticLearningRate"] {
-                values[key] = given[key].flatMap(Double.init).map { String($0 * factor) }
+                // Beside a rate that is no number, the factor stays, and is refused with its cure.
+                let rate = given[key].flatMap(Double.init)
+                values[rate == nil ? "distil.learningRateFactor" : key] = String((rate ?? 1) * factor)
             }
         }
         return values

@@ -99,6 +99,8 @@ struct MigrationTests {
         #expect(showers.emaDecay == 1 && masked.emaDecay == 0.9)
         let slowed = try distil("learningRateFactor: 0.5, studentLearningRate: 0.0004, criticLearningRate: 0.002")
         #expect(slowed.studentLearningRate == 2e-4 && slowed.criticLearningRate == 1e-3)
+        let refusal = #expect(throws: ConfigurationError.self) { try distil("learningRateFactor: 0.5") }
+        #expect(refusal.map(String.init(describing:))?.contains("change distil.studentLearningRate") == true)
     }
 
     @Test("The description of a network is read with its former names, and written with today's")
