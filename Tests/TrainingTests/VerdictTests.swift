@@ -211,10 +211,16 @@ struct VerdictTests {
     func inherited() {
         let good = Self.verdict(auc: 0.5)
         var verdicts = Self.verdicts(student: good, teacher: [good])
-        verdicts.student = good.adding(differences: ["x is too low by 0.3 deviations", "y is too wide: 2 times"])
-        verdicts.teacher = good.adding(differences: ["x is too low by 0.2 deviations", "y is too narrow: 0.9 times"])
+        func findings(_ changes: [(name: String, shift: Float, scale: Float)]) -> [String] {
+            let data = (0..<1000).map { Float($0) }
+            return changes.map { name, shift, scale in
+                "\(name) \(ObservableComparison(data: data, other: data.map { ($0 - 500) * scale + 500 + shift }).change)"
+            }
+        }
+        verdicts.student = good.adding(differences: findings([("a: x", -90, 1), ("a: y", 0, 2)]))
+        verdicts.teacher = good.adding(differences: findings([("a: x", -60, 1), ("a: y", 0, 0.9), ("a: z", 0, 2)]))
         #expect(verdicts.findings.map { $0.hasSuffix("the teacher has this fault too") } == [true, false])
-        verdicts.teacher = verdicts.teacher.adding(differences: ["y is too wide: 3 times"])
+        verdicts.teacher = verdicts.teacher.adding(differences: findings([("a: y", 0, 3)]))
         #expect(verdicts.advice(.init(noun: .row))?.hasPrefix("The teacher is not measurably nearer") == true)
     }
 

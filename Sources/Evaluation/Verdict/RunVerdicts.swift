@@ -95,7 +95,8 @@ extension RunVerdicts {
 
     /// True if the teacher has a finding that differs at most in its size.
     private func isInherited(_ finding: String) -> Bool {
-        func fault(_ text: String) -> String { text.replacing(/( by \d|: ).*/, with: "") }
+        let size = #/ by [\d.,]+ standard deviations( of its samples)?|: its samples scatter .*|\d+% (?=too)/#
+        func fault(_ text: String) -> String { text.replacing(size, with: "") }
         return teacher.differences.map(fault).contains(fault(finding))
     }
 

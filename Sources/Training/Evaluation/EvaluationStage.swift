@@ -121,15 +121,15 @@ package final class EvaluationStage {
         var result = EvaluationResult()
         result.fields["seed"] = configuration.run.seed
         result.add("network calls", field: "network_calls", calls) { $0 > 0 ? NumberText.count($0) : "–" }
-        let choice =
-            candidates > 1
-            ? " The student chooses each sample among \(candidates) candidates."
-            : configuration.distil.candidates > 1
-                ? " The student draws no further candidates, because boosted trees could not learn to choose among them."
-                : ""
         result.introduction =
             "The student draws \(samples.kind.noun.withArticle) in \(counted(ownCalls, "network call")); "
-            + "its teacher takes \(generators.teacherSampler.networkCalls).\(choice)"
+            + "its teacher takes \(generators.teacherSampler.networkCalls)."
+        if candidates > 1 {
+            result.introduction += " The student chooses each sample among \(candidates) candidates."
+        } else if configuration.distil.candidates > 1 {
+            result.introduction +=
+                " The student draws no further candidates, because boosted trees could not learn to choose among them."
+        }
         return result
     }
 
