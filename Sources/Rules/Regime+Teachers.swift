@@ -35,7 +35,7 @@ extension Regime {
     }
 
     /// Somebody else's network sees data that are not whitened. Matching is then slow to find their fine structure, so a student of
-    /// one call learns that by imitation.
+    /// one call learns that by imitation. For each of several calls, the teacher's denoiser is a better start than an imitation.
     ///
     /// The larger a network for pictures is, the fewer updates it gets, and the nearer its student must start to what it knows. The
     /// teacher's denoiser is a fair student where only a few waves stand out of the noise, so a short imitation will do.
@@ -127,7 +127,8 @@ extension Regime {
     ]) {
         $0.cheapCallOperations = 5e6
         $0.imitationShare = {
-            between(small: general.imitationShare($0), large: $0.distil.readsResNet ? 0 : 0.1, $0.network.startWaves)
+            let small = $0.distil.studentSigmas.count == 1 ? general.imitationShare($0) : 0
+            return between(small: small, large: $0.distil.readsResNet ? 0 : 0.1, $0.network.startWaves)
         }
     }
 }

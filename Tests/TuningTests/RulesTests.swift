@@ -193,6 +193,13 @@ struct RulesTests {
         }
     }
 
+    @Test("A small given teacher is imitated only by a student of one call", arguments: [(1, 0.5), (2, 0.0), (4, 0.0)])
+    func imitationOfGivenTeacher(calls: Int, share: Double) {
+        var chosen = Draft(draft(.onnx), calls: calls)
+        Choices(for: chosen, fingerprint(), chosen.run.kind).apply(to: &chosen)
+        #expect(Regime(of: chosen.run.kind).imitationShare(chosen.run) == share)
+    }
+
     @Test(
         "Only a baseline that explains most of the data is used, and sets the noise levels",
         arguments: [(0.05, 0.1), (0.6, 60)])
